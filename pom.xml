@@ -27,8 +27,8 @@
     <module>middleware-java</module>
     <module>docs/examples</module>
     <module>bench</module>
-    <module>checks/structure</module>
-    <module>checks/scripts</module>
+    <module>tests/structure</module>
+    <module>tests/scripts</module>
   </modules>
 
   <properties>
@@ -632,7 +632,7 @@
         </property>
       </activation>
       <modules>
-        <module>checks/format</module>
+        <module>tests/format</module>
       </modules>
       <properties>
         <excludedGroups>nightly</excludedGroups>
@@ -722,7 +722,7 @@
     <profile>
       <id>containers</id>
       <modules>
-        <module>checks/containers</module>
+        <module>tests/containers</module>
       </modules>
     </profile>
     <!-- mvn -Pparser -pl console/parser -am process-classes: compiles the parser of logs for the console. -->
@@ -739,7 +739,7 @@
         <module>model</module>
       </modules>
     </profile>
-    <!-- mvn -Pcoverage verify: one report for all modules in checks/structure/target/coverage. -->
+    <!-- mvn -Pcoverage verify: one report for all modules in tests/structure/target/coverage. -->
     <profile>
       <id>coverage</id>
       <build>

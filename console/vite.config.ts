@@ -11,7 +11,7 @@ export default defineConfig(({ mode }) => ({
   resolve: { tsconfigPaths: true },
   experimental: { renderBuiltUrl: (file, { hostType }) => (hostType === 'html' ? `console/${file}` : undefined) },
   build: {
-    outDir: '../server/src/main/resources/io/synap/server/http/console',
+    outDir: '../server/src/main/resources/io/synap/server/transport/http/console',
     emptyOutDir: true,
     modulePreload: false,
     license: { fileName: 'licenses.txt' },
@@ -21,7 +21,7 @@ export default defineConfig(({ mode }) => ({
   test: {
     globalSetup: 'test/setup.ts',
     include: [mode === 'bench' ? 'test/*.bench.ts' : 'test/*.test.ts'],
-    // It needs the packaged archive, so `packages/test outage` runs it.
+    // It needs the packaged archive, so `packaging/test outage` runs it.
     exclude: process.env.OUTAGE_FOLDER ? [] : ['test/outage.test.ts'],
     // The files share one browser and one server.
     isolate: false,

@@ -274,7 +274,7 @@
                   </fileMappers>
                 </artifactItem>
               </artifactItems>
-              <outputDirectory>${project.build.outputDirectory}/io/synap/server/http/reference</outputDirectory>
+              <outputDirectory>${project.build.outputDirectory}/io/synap/server/transport/http/reference</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -5,7 +5,7 @@ import { act, button, shows, test } from './browser';
 import { Film } from './film';
 import { Recipe } from './recipe';
 
-// `packages/test outage` runs this test, and names an empty folder for it.
+// `packaging/test outage` runs this test, and names an empty folder for it.
 const { OUTAGE_FOLDER, PORT = '15700', PATH = '', HOME = '' } = process.env;
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
 const CAUSE = 'The folder of the invoices was moved.';

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Benchmarks that compare Synap with other servers on this machine, and the regression guard.",
-        subcommands = {SoakCommand.class, RegressionGuardCommand.class, ReportCommand.class, CompareResultsCommand.class})
+        subcommands = {SoakCommand.class, RegressionGuardCommand.class, ReportCommand.class, CompareResultsCommand.class
+        })
 public final class BenchMain implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -84,6 +85,8 @@ public final class BenchMain implements Callable<Integer> {
                 .orElseThrow(() -> new ParameterException(
                         spec.commandLine(),
                         "unknown suite " + name + "; the suites are "
-                                + SuiteRegistry.ALL.stream().map(SuiteRegistry.Entry::name).toList() + ", or all")));
+                                + SuiteRegistry.ALL.stream()
+                                        .map(SuiteRegistry.Entry::name)
+                                        .toList() + ", or all")));
     }
 }

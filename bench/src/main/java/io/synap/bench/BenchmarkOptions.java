@@ -1,17 +1,17 @@
 package io.synap.bench;
 
-import io.synap.bench.report.ConsoleTable;
 import io.synap.bench.report.BenchmarkReport;
-import io.synap.bench.report.SuiteResults;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.BenchmarkSuite;
+import io.synap.bench.report.ConsoleTable;
+import io.synap.bench.report.SuiteResults;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.SynapClusterLauncher;
 import io.synap.bench.server.SynapHome;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.ChildProcessRegistry;
-import io.synap.bench.system.MachineInfo;
 import io.synap.bench.system.CpuPinning;
+import io.synap.bench.system.MachineInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -4,11 +4,11 @@ import io.synap.cli.account.AccountCommands;
 import io.synap.cli.catalogue.GenericCallCommand;
 import io.synap.cli.changes.ChangeCommands;
 import io.synap.cli.collection.CollectionCliCommands;
+import io.synap.cli.command.CliErrorReporter;
+import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.CommandNode;
 import io.synap.cli.command.ExitCodesCommand;
-import io.synap.cli.command.CliErrorReporter;
-import io.synap.cli.command.CliInvocation;
 import io.synap.cli.completion.CompletionCommand;
 import io.synap.cli.group.GroupCommands;
 import io.synap.cli.job.JobCommands;
@@ -97,9 +97,10 @@ public final class ClientCommands {
         CliErrorReporter failures = new CliErrorReporter(context);
         IParameterExceptionHandler usage = (wrong, _) -> failures.report(wrong, wrong.getCommandLine());
         line.setParameterExceptionHandler(usage)
-                .setExecutionExceptionHandler((failure, command, parsed) -> command.getCommand() instanceof CliInvocation
-                        ? failures.report(failure, command)
-                        : previous.handleExecutionException(failure, command, parsed))
+                .setExecutionExceptionHandler(
+                        (failure, command, parsed) -> command.getCommand() instanceof CliInvocation
+                                ? failures.report(failure, command)
+                                : previous.handleExecutionException(failure, command, parsed))
                 .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .registerConverter(Duration.class, ClientCommands::duration)

@@ -3,8 +3,8 @@ package io.synap.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.ClientConnectionCache;
+import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.cli.shell.ShellRoot;
 import java.io.ByteArrayOutputStream;

@@ -1,15 +1,15 @@
 package io.synap.engine;
 
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
-import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.kv.KeyCopyOnWriteListener;
-import io.synap.engine.kv.KeySpace;
-import io.synap.engine.kv.KeyHashTable;
-import io.synap.engine.kv.LazyFreedKeySpace;
-import io.synap.engine.kv.HashTableSegment;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.kv.BTreeImageWriter;
+import io.synap.engine.kv.HashTableSegment;
+import io.synap.engine.kv.KeyCopyOnWriteListener;
+import io.synap.engine.kv.KeyHashTable;
+import io.synap.engine.kv.KeySpace;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LazyFreedKeySpace;
 import io.synap.engine.memory.OutOfOffHeapMemoryError;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
@@ -260,7 +260,9 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         return ShardImageBuffer.itemBytes(
                 flags(entry),
                 KeyValueEntry.keyLength(entry),
-                KeyValueEntry.isLarge(entry) ? 0 : KeyValueEntry.valueLength(entry) + (KeyValueEntry.isString(entry) ? 0 : 1));
+                KeyValueEntry.isLarge(entry)
+                        ? 0
+                        : KeyValueEntry.valueLength(entry) + (KeyValueEntry.isString(entry) ? 0 : 1));
     }
 
     private static int flags(long entry) {
@@ -336,7 +338,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         }
 
         private boolean isRead(long segment) {
-            return Long.compareUnsigned(HashTableSegment.start(segment), position) < 0 || HashTableSegment.mark(segment, place) == mark;
+            return Long.compareUnsigned(HashTableSegment.start(segment), position) < 0
+                    || HashTableSegment.mark(segment, place) == mark;
         }
 
         /** Adds to the slice; returns whether all keys are read. */
@@ -388,7 +391,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             int keyLength = KeyValueEntry.keyLength(entry);
             boolean large = KeyValueEntry.isLarge(entry);
             int bytes = keyLength + (large ? 0 : KeyValueEntry.valueLength(entry));
-            long at = items.begin(KeyValueEntry.version(entry), type, flags(entry), keyLength, 0, KeyValueEntry.deadline(entry), 0);
+            long at = items.begin(
+                    KeyValueEntry.version(entry), type, flags(entry), keyLength, 0, KeyValueEntry.deadline(entry), 0);
             items.database(database);
             RawMemory.copy(KeyValueEntry.key(entry), at, bytes);
             if (large) {

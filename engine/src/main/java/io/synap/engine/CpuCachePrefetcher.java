@@ -1,7 +1,7 @@
 package io.synap.engine;
 
-import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.HashTableSegment;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;

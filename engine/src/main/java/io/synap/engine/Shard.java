@@ -16,9 +16,9 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.DigestSample;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardPlacement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -365,7 +365,8 @@ public final class Shard extends ShardKeys {
     }
 
     /** As {@link #apply}, for an operation that was applied by another copy of this shard. */
-    public void replay(long expectedSequence, long operationTime, long operation, OperationOutcome outcome, ValueSink sink) {
+    public void replay(
+            long expectedSequence, long operationTime, long operation, OperationOutcome outcome, ValueSink sink) {
         if (EncodedOperation.sequenceAfter(sequence, operation) != expectedSequence) {
             throw new IllegalStateException("shard " + index + " is at sequence " + sequence
                     + ", so the log's operation " + expectedSequence

@@ -1,9 +1,9 @@
 package io.synap.engine;
 
 import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.kv.KeyOperationExecutor;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.ShardKeyScanner;
-import io.synap.engine.kv.KeyOperationExecutor;
 
 /** The keys of one database in a shard. Confined to the shard's lock, except the counters of the keys. */
 final class ShardDatabase {

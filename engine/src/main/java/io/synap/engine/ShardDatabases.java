@@ -1,10 +1,10 @@
 package io.synap.engine;
 
 import io.synap.engine.family.DataTypeStore;
-import io.synap.engine.kv.LruLfuClock;
-import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeySpace;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuClock;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.state.DigestSample;

@@ -1,16 +1,16 @@
 package io.synap.engine;
 
 import io.synap.engine.family.DataTypeStore;
-import io.synap.engine.kv.LruLfuClock;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.BTreePageAllocator;
+import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.EntryVisitor;
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.engine.kv.CollectionCursor;
-import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyHashTable;
 import io.synap.engine.kv.KeyOperationExecutor;
-import io.synap.engine.kv.BTreePageAllocator;
+import io.synap.engine.kv.KeySpace;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuClock;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.PagePool;

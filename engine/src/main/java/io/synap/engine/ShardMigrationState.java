@@ -4,22 +4,22 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.family.ValueSink;
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.ScratchMemoryRegion;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.ShardMigrationFrames;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.ShardMigrationFrames;
+import io.synap.protocol.state.DigestSample;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.protocol.state.DigestSample;
 import java.util.TreeMap;
 
 /**
@@ -90,7 +90,8 @@ final class ShardMigrationState {
 
         @Override
         protected void writeTo(ShardImageBuffer target) {
-            ShardImageItemWriter head = target.begin(0, OperationType.PIECE_ITEM, NO_NAME).putLong(sequence);
+            ShardImageItemWriter head =
+                    target.begin(0, OperationType.PIECE_ITEM, NO_NAME).putLong(sequence);
             target.endWithLarge(head.position(), memory, value);
         }
     }

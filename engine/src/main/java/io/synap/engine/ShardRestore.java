@@ -1,9 +1,9 @@
 package io.synap.engine;
 
 import io.synap.engine.family.DataTypeStore;
-import io.synap.engine.kv.ValuePatch;
-import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.KeySpace;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.ValuePatch;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.CollectionOperationWriter;

@@ -5,8 +5,8 @@ import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.StateMachine;
 import java.util.Arrays;
 

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.CollectionReferenceModel.Row;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.CollectionCursor;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.CollectionOperation;
-import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
@@ -170,7 +170,8 @@ class CollectionModelTest {
             }
             return;
         }
-        CollectionReferenceModel next = present == null || replaces ? new CollectionReferenceModel(operation.type()) : present;
+        CollectionReferenceModel next =
+                present == null || replaces ? new CollectionReferenceModel(operation.type()) : present;
         next.deadline = replaces ? operation.deadline() : next.deadline;
         next.apply(operation, store.now);
         model.put(key, next);
@@ -230,8 +231,9 @@ class CollectionModelTest {
 
     private void checkMembers(CollectionReferenceModel expected, List<Row> rows) {
         for (int i = 0; i < 10; i++) {
-            String member =
-                    i % 2 == 0 ? rows.get(random.nextInt(rows.size())).member() : CollectionReferenceModel.text(history.text());
+            String member = i % 2 == 0
+                    ? rows.get(random.nextInt(rows.size())).member()
+                    : CollectionReferenceModel.text(history.text());
             RawMemory.copy(member.getBytes(StandardCharsets.ISO_8859_1), 0, text.address(), member.length());
             Row row = expected.members.get(member);
             assertThat(items.find(text.address(), member.length()) ? row(items) : null)

@@ -190,7 +190,8 @@ final class ExclusiveGroupReferenceModel {
         owners = actual;
         assignmentKnown = true;
         for (int partition = 0; partition < settings.partitions(); partition++) {
-            assertThat(state.committed().get(partition)).isEqualTo(committed.getOrDefault(partition, ExclusiveGroupState.NONE));
+            assertThat(state.committed().get(partition))
+                    .isEqualTo(committed.getOrDefault(partition, ExclusiveGroupState.NONE));
         }
     }
 

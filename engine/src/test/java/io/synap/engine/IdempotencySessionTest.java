@@ -37,7 +37,8 @@ final class IdempotencySessionTest {
         store.close();
     }
 
-    private static IdempotentOperation in(SessionId session, long number, long answeredBelow, int part, Operation operation) {
+    private static IdempotentOperation in(
+            SessionId session, long number, long answeredBelow, int part, Operation operation) {
         return new IdempotentOperation(operation, new SessionRequestId(session, number, answeredBelow, part));
     }
 
@@ -251,7 +252,8 @@ final class IdempotencySessionTest {
     }
 
     private static String shown(long event) {
-        return StoredStreamEvent.offset(event) + ":" + StoredStreamEvent.idMillis(event) + "-" + StoredStreamEvent.idNumber(event);
+        return StoredStreamEvent.offset(event) + ":" + StoredStreamEvent.idMillis(event) + "-"
+                + StoredStreamEvent.idNumber(event);
     }
 
     private static QueueOperation.Publish publish(int messages) {

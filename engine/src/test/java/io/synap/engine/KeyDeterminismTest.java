@@ -187,7 +187,9 @@ final class KeyDeterminismTest {
                     entry -> contents.put(
                             Bytes.of(EngineFixture.keyOf(entry)),
                             new KeyspaceReferenceModel.Item(
-                                    Bytes.of(EngineFixture.valueOf(entry)), KeyValueEntry.deadline(entry), KeyValueEntry.version(entry))));
+                                    Bytes.of(EngineFixture.valueOf(entry)),
+                                    KeyValueEntry.deadline(entry),
+                                    KeyValueEntry.version(entry))));
         } while (cursor != 0);
         return contents;
     }

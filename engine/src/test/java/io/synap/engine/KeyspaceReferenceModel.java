@@ -3,16 +3,16 @@ package io.synap.engine;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.CollectionOperation;
-import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.IdempotentOperation;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.ExpireRule;
 import io.synap.protocol.operation.KvOperation.Expiry;
-import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.RecordOperation;
+import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.operation.TopicOperation;
@@ -66,7 +66,8 @@ final class KeyspaceReferenceModel {
             case QueueOperation queue -> throw new IllegalArgumentException("no operation on keys: " + queue);
             case SharedGroupOperation group -> throw new IllegalArgumentException("keys only: " + group);
             case StreamOperation stream -> throw new IllegalArgumentException("keys only: " + stream);
-            case IdempotentOperation within -> throw new IllegalArgumentException("the model knows no sessions: " + within);
+            case IdempotentOperation within ->
+                throw new IllegalArgumentException("the model knows no sessions: " + within);
             case TopicOperation topic -> throw new IllegalArgumentException("keys only: " + topic);
             case CollectionOperation change -> throw new IllegalArgumentException("strings only: " + change);
             case RecordOperation change -> throw new IllegalArgumentException("keys only: " + change);

@@ -1,12 +1,6 @@
 package io.synap.engine;
 
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.SharedGroupOperation;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
-import io.synap.protocol.operation.SharedGroupOperation.Retry;
-import io.synap.protocol.operation.SharedGroupOperation.Selection;
-import io.synap.protocol.operation.SharedGroupOperation.Start;
-import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.IdempotentOperation;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
@@ -15,6 +9,12 @@ import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.protocol.operation.SessionId;
 import io.synap.protocol.operation.SessionRequestId;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.protocol.operation.SharedGroupOperation.Selection;
+import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Field;
@@ -188,7 +188,8 @@ final class RandomMixedOperations {
             case 7, 8, 9, 10 -> new SharedGroupOperation.Ack(room, group, targets());
             case 11 -> new SharedGroupOperation.Nack(room, group, new Retry.Never(), Bytes.utf8("broken"), targets());
             case 12 ->
-                new SharedGroupOperation.Nack(room, group, new Retry.After(random.nextInt(500)), Bytes.EMPTY, targets());
+                new SharedGroupOperation.Nack(
+                        room, group, new Retry.After(random.nextInt(500)), Bytes.EMPTY, targets());
             case 13 ->
                 new SharedGroupOperation.Redrive(
                         room, group, new Selection.Matching(0, Bytes.EMPTY, 0, 0), 0, random.nextInt(2) * 50);

@@ -56,7 +56,8 @@ final class RecordSpaceTest {
         }
     }
 
-    private static void check(RecordOperation.Remove remove, OperationOutcome outcome, Map<Bytes, SystemRecordState> model) {
+    private static void check(
+            RecordOperation.Remove remove, OperationOutcome outcome, Map<Bytes, SystemRecordState> model) {
         if (matches(remove.expectedVersion(), model.get(remove.name()))) {
             assertThat(outcome.rejection()).isNull();
             assertThat(outcome.applied()).isEqualTo(model.remove(remove.name()) != null);

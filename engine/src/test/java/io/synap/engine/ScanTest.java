@@ -16,7 +16,8 @@ final class ScanTest {
     void keysThatExistDuringTheWholeScanAreVisited() {
         SplittableRandom random = RandomTestSeed.random("keysThatExistDuringTheWholeScanAreVisited");
         for (int round = 0; round < 30; round++) {
-            try (EngineFixture store = new EngineFixture(new EngineOptions(random.nextLong(), AccessTracking.NONE, 1000))) {
+            try (EngineFixture store =
+                    new EngineFixture(new EngineOptions(random.nextLong(), AccessTracking.NONE, 1000))) {
                 Shard shard = store.shardOf("{k}");
                 int kept = random.nextInt(1, 3_000);
                 for (int i = 0; i < kept; i++) {

@@ -68,9 +68,12 @@ final class SessionDeterminismTest {
         }
     }
 
-    private void check(Supplier<String> context, IdempotentOperation within, EngineFixture store, OperationOutcome outcome) {
+    private void check(
+            Supplier<String> context, IdempotentOperation within, EngineFixture store, OperationOutcome outcome) {
         SessionReferenceModel.@Nullable Result known = sessions.result(within.stamp());
-        assertThat(outcome.deduplicated()).as(context).isEqualTo(known != null && sessions.refusal(within.stamp()) == null);
+        assertThat(outcome.deduplicated())
+                .as(context)
+                .isEqualTo(known != null && sessions.refusal(within.stamp()) == null);
         if (sessions.refusal(within.stamp()) != null) {
             assertThat(outcome.rejection()).as(context).isEqualTo(sessions.refusal(within.stamp()));
             assertThat(outcome.done()).as(context).isFalse();
@@ -94,7 +97,8 @@ final class SessionDeterminismTest {
         }
     }
 
-    private void check(Supplier<String> context, SystemOperation.Advance advance, EngineFixture store, OperationOutcome outcome) {
+    private void check(
+            Supplier<String> context, SystemOperation.Advance advance, EngineFixture store, OperationOutcome outcome) {
         long now = Math.max(store.now, keys.time);
         keys.apply(advance, store.now);
         long ended = sessions.advance(Math.max(0, advance.itemsMax() - keys.number), now);

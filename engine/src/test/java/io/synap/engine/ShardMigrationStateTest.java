@@ -11,16 +11,16 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.IdempotentOperation;
-import io.synap.protocol.operation.ShardMigrationFrames;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.RecordOperation;
+import io.synap.protocol.operation.ShardMigrationFrames;
 import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.state.DigestSample;
 import io.synap.protocol.state.ImageOverrunException;
+import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.protocol.state.DigestSample;
-import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -151,7 +151,8 @@ final class ShardMigrationStateTest {
             Operation operation = history.next();
             // Members of a cluster skip no numbers, and write no records in sessions.
             boolean never = operation instanceof SystemOperation.Skip
-                    || (operation instanceof IdempotentOperation within && within.operation() instanceof RecordOperation);
+                    || (operation instanceof IdempotentOperation within
+                            && within.operation() instanceof RecordOperation);
             byte[] encoded = never ? new byte[0] : group.execute(operation);
             if (encoded.length > 0 && !OperationType.isOfRecords(encoded[0])) {
                 frame(group.shard.sequence(), group.shard.time(), encoded);
@@ -160,7 +161,8 @@ final class ShardMigrationStateTest {
     }
 
     private void frame(long sequence, long time, byte[] content) {
-        ByteBuffer header = ByteBuffer.allocate(ShardMigrationFrames.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer header =
+                ByteBuffer.allocate(ShardMigrationFrames.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
         frames.writeBytes(
                 header.putInt(content.length).putLong(sequence).putLong(time).array());
         frames.writeBytes(content);

@@ -7,8 +7,8 @@ import com.sun.management.ThreadMXBean;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.memory.LargeValue;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
@@ -41,7 +41,11 @@ final class ShardTest {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         Shard shard = store.shardOf("k");
         Operation set = new KvOperation.Set(
-                Bytes.utf8("k"), Bytes.utf8("v".repeat(64)), new Expiry.At(store.now + 1_000), EngineFixture.ALWAYS, false);
+                Bytes.utf8("k"),
+                Bytes.utf8("v".repeat(64)),
+                new Expiry.At(store.now + 1_000),
+                EngineFixture.ALWAYS,
+                false);
         long allocated = EngineFixture.withEncoded(set, operation -> {
             setAndGet(shard, operation, 300_000);
             long before = threads.getCurrentThreadAllocatedBytes();

@@ -77,7 +77,9 @@ final class TopicDeterminismTest {
             case TopicOperation.DeleteTopic delete ->
                 topics.remove(delete.topic()) == null ? ErrorCode.TOPIC_NOT_FOUND : null;
             case TopicOperation.CreateGroup create ->
-                groups.putIfAbsent(create.group(), new ExclusiveGroupReferenceModel(create)) == null ? null : ErrorCode.GROUP_EXISTS;
+                groups.putIfAbsent(create.group(), new ExclusiveGroupReferenceModel(create)) == null
+                        ? null
+                        : ErrorCode.GROUP_EXISTS;
             case TopicOperation.DeleteGroup delete ->
                 groups.remove(delete.group()) == null ? ErrorCode.GROUP_NOT_FOUND : null;
             case TopicOperation.Join join -> on(join.group(), group -> group.join(join, now));
@@ -101,7 +103,8 @@ final class TopicDeterminismTest {
     }
 
     /** Removes as many expired members as allowed, the earliest first. */
-    private void expire(EngineFixture store, SystemOperation.Advance advance, OperationOutcome outcome, Supplier<String> context) {
+    private void expire(
+            EngineFixture store, SystemOperation.Advance advance, OperationOutcome outcome, Supplier<String> context) {
         List<Long> due = new ArrayList<>();
         groups.values().forEach(each -> due.addAll(each.due(store.now)));
         long expected = Math.min(advance.itemsMax(), due.size());
@@ -124,7 +127,8 @@ final class TopicDeterminismTest {
         for (Bytes name : RandomTopicOperations.groups()) {
             ExclusiveGroupReferenceModel model = groups.get(name);
             if (model == null) {
-                assertThat(new ExclusiveGroupFixture(store, name.toString()).stateOrNull()).isNull();
+                assertThat(new ExclusiveGroupFixture(store, name.toString()).stateOrNull())
+                        .isNull();
             } else {
                 model.check(group(store, name));
             }
@@ -141,7 +145,8 @@ final class TopicDeterminismTest {
         RandomTopicOperations history = new RandomTopicOperations(random);
         for (int i = 0; i < 20_000; i++) {
             Operation operation = history.next(random.nextLong());
-            assertThat(EngineFixture.withEncoded(operation, OperationCodec::decode)).isEqualTo(operation);
+            assertThat(EngineFixture.withEncoded(operation, OperationCodec::decode))
+                    .isEqualTo(operation);
         }
     }
 
@@ -175,7 +180,8 @@ final class TopicDeterminismTest {
         }
     }
 
-    private static void run(EngineFixture store, Shard shard, RandomTopicOperations history, int operations, List<Logged> log) {
+    private static void run(
+            EngineFixture store, Shard shard, RandomTopicOperations history, int operations, List<Logged> log) {
         for (int i = 0; i < operations; i++) {
             Operation operation = history.next(i / 20);
             store.now = history.now;

@@ -40,7 +40,8 @@ final class VertxRouteTemplateResolver {
         String wildcard = null;
         for (Route route : router.getRoutes()) {
             Set<HttpMethod> methods = route.methods();
-            Shape shape = shapes.computeIfAbsent(route, VertxRouteTemplateResolver::shape).orElse(null);
+            Shape shape = shapes.computeIfAbsent(route, VertxRouteTemplateResolver::shape)
+                    .orElse(null);
             if (shape == null || (methods != null && !methods.isEmpty() && !methods.contains(method))) {
                 continue;
             }

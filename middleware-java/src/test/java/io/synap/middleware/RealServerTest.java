@@ -84,6 +84,7 @@ final class RealServerTest {
     }
 
     private static JsonNode get(String url, String path) throws Exception {
-        return FakeIngestServer.JSON.readTree(MiddlewareContract.send(api(url, path)).body());
+        return FakeIngestServer.JSON.readTree(
+                MiddlewareContract.send(api(url, path)).body());
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.replication;
 
-import io.synap.replication.damage.NewerFormatException;
+import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.files.FileErrors;
-import io.synap.replication.files.FileStore;
 import io.synap.replication.files.FileLockedException;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.snapshot.ManifestFile;
 import java.io.Closeable;
 import java.io.IOException;

@@ -2,14 +2,14 @@ package io.synap.replication;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.StateMachine;
-import io.synap.replication.copy.FullSyncReceiver;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.OperationLog;
-import io.synap.replication.shipping.ReplicationStorage;
+import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.Snapshotter;
 import java.io.Closeable;
@@ -86,7 +86,8 @@ public final class NodePersistence implements AutoCloseable {
         Closeable lock = DataDirectory.lock(directory, files);
         try {
             FullSyncReceiver.install(files, directory);
-            StartupRecovery.Outcome outcome = new StartupRecovery(directory, files, machine, options, clock, random).run();
+            StartupRecovery.Outcome outcome =
+                    new StartupRecovery(directory, files, machine, options, clock, random).run();
             OperationLog log = LogFiles.open(
                     files,
                     directory,
@@ -137,7 +138,8 @@ public final class NodePersistence implements AutoCloseable {
         Closeable watch = files.watch(directory, log::checkDirectory);
         snapshots.start();
         LOG.info("{}: {}", directory, report.describe());
-        return new NodePersistence(directory, files, machine, clock, random, lock, watch, report, manifest, log, snapshots);
+        return new NodePersistence(
+                directory, files, machine, clock, random, lock, watch, report, manifest, log, snapshots);
     }
 
     public OperationLog log() {

@@ -2,10 +2,10 @@ package io.synap.replication;
 
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.StateMachine;
-import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LiveSegment;
@@ -14,12 +14,12 @@ import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogScanResult;
 import io.synap.replication.log.LogScanner;
 import io.synap.replication.log.SegmentNames;
-import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.SnapshotLoader;
 import io.synap.replication.snapshot.SnapshotReader;
+import io.synap.replication.snapshot.StorageManifest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -110,7 +110,8 @@ final class StartupRecovery {
                         "The effect of a repair is not known yet.");
             }
         }
-        ReplicationHistory founded = new ReplicationHistory(HistoryId.random(random), new ReplicationHistory.Origin.Initial(), clock.millis());
+        ReplicationHistory founded = new ReplicationHistory(
+                HistoryId.random(random), new ReplicationHistory.Origin.Initial(), clock.millis());
         StorageManifest manifest = new StorageManifest(List.of(founded), List.of(), 0);
         ManifestFile.write(files, directory, manifest);
         return manifest;

@@ -2,8 +2,8 @@ package io.synap.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.copy.FullSyncReceiver;
 import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.IOException;

@@ -37,7 +37,8 @@ final class InterruptedRepairTest {
             try {
                 SimulatedFileStore files = used(random);
                 String damage = damage(files, random);
-                Work repair = each -> new DataDirectoryDoctor(each, Clock.systemUTC(), new Random(seed)).repair(DIRECTORY);
+                Work repair =
+                        each -> new DataDirectoryDoctor(each, Clock.systemUTC(), new Random(seed)).repair(DIRECTORY);
                 cutAtEveryStep(files, repair, damage);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

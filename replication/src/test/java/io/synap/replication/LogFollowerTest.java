@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.OperationLogTailer;
 import io.synap.replication.log.LogTrimmedException;
+import io.synap.replication.log.OperationLogTailer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -101,7 +101,8 @@ final class LogFollowerTest {
     }
 
     private static OperationLogTailer drain(
-            TestNode node, OperationLogTailer follower, int most, List<Seen> appended, List<Seen> read) throws IOException {
+            TestNode node, OperationLogTailer follower, int most, List<Seen> appended, List<Seen> read)
+            throws IOException {
         try {
             for (int i = 0; i < most && follower.next(node.log().readableEnd()); i++) {
                 read.add(seen(follower));

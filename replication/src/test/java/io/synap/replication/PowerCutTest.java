@@ -119,7 +119,8 @@ final class PowerCutTest {
             switch (random.nextInt(6)) {
                 case 0 ->
                     untilDone(() -> {
-                        IntegrityReport examination = new DataDirectoryDoctor(files, Clock.systemUTC(), random).repair(directory);
+                        IntegrityReport examination =
+                                new DataDirectoryDoctor(files, Clock.systemUTC(), random).repair(directory);
                         assertThat(examination.isDamaged())
                                 .as(examination.describe())
                                 .isFalse();
@@ -288,7 +289,8 @@ final class PowerCutTest {
             SimulatedFileStore files = new SimulatedFileStore();
             TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, seed);
             node.awaitSynced(node.set(3, "a", new byte[369]));
-            AwaitConditions.awaitTrue(() -> node.log().storedEnd().isAfter(node.log().storedSynced()));
+            AwaitConditions.awaitTrue(
+                    () -> node.log().storedEnd().isAfter(node.log().storedSynced()));
             files.cutPowerAfter(seed % 4);
             node.abandon();
             files.restorePower(new Random(random.nextLong()));

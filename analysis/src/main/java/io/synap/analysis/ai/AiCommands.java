@@ -1,9 +1,9 @@
 package io.synap.analysis.ai;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.LogCommand.Trait;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
@@ -30,17 +30,23 @@ record AiCommands(AiGateway ai, AiProviderRegistry choices) {
             .takes("project:string")
             .answers(SHOWN);
     private static final LogCommand SET = LogCommand.of(
-                    "logs.set_ai", ProjectPermission.CONFIGURE, "Chooses the AI providers of a project, in their order.")
+                    "logs.set_ai",
+                    ProjectPermission.CONFIGURE,
+                    "Chooses the AI providers of a project, in their order.")
             .at("PUT", PATH)
             .takes("project:string providers?:array")
             .answers(SHOWN);
     private static final LogCommand RESET = LogCommand.of(
-                    "logs.reset_ai", ProjectPermission.CONFIGURE, "Lets a project use the default AI providers of the server.")
+                    "logs.reset_ai",
+                    ProjectPermission.CONFIGURE,
+                    "Lets a project use the default AI providers of the server.")
             .at("DELETE", PATH)
             .takes("project:string")
             .answers(SHOWN);
     private static final LogCommand TEST = LogCommand.of(
-                    "logs.test_ai", ProjectPermission.CONFIGURE, "Asks the AI providers of a project a question without logs.")
+                    "logs.test_ai",
+                    ProjectPermission.CONFIGURE,
+                    "Asks the AI providers of a project a question without logs.")
             .with(Trait.AI)
             .at("POST", PATH + "/test")
             .takes("project:string")
@@ -54,7 +60,9 @@ record AiCommands(AiGateway ai, AiProviderRegistry choices) {
             .at("GET", "/api/v1/circuit-breakers")
             .answers("breakers:array");
     private static final LogCommand RESET_BREAKERS = LogCommand.of(
-                    "logs.reset_breakers", ProjectPermission.READ, "Closes the circuit breaker of one AI provider, or all.")
+                    "logs.reset_breakers",
+                    ProjectPermission.READ,
+                    "Closes the circuit breaker of one AI provider, or all.")
             .with(Trait.ADMINISTERS)
             .at("POST", "/api/v1/circuit-breakers/reset")
             .takes("provider?:string")
@@ -105,8 +113,8 @@ record AiCommands(AiGateway ai, AiProviderRegistry choices) {
 
     private LogCommandReply test(LogCommandRequest request) throws IOException {
         AiGateway.Options options = new AiGateway.Options(TEST_TOKENS, true, request.caller()::isGone);
-        return LogCommandReply.of(
-                ai.generate(request.project(), "", List.of(AiGateway.Message.user("Answer with the word OK.")), options, null));
+        return LogCommandReply.of(ai.generate(
+                request.project(), "", List.of(AiGateway.Message.user("Answer with the word OK.")), options, null));
     }
 
     private LogCommandReply breakers() {
@@ -122,7 +130,8 @@ record AiCommands(AiGateway ai, AiProviderRegistry choices) {
                         .equals(each.declared.name()))
                 .toList();
         if (named.isEmpty() && request.has("provider")) {
-            throw LogCommandRequest.invalid("the server has no provider with this name; leave it out to reset all breakers");
+            throw LogCommandRequest.invalid(
+                    "the server has no provider with this name; leave it out to reset all breakers");
         }
         named.forEach(AiProviderClient::resetBreakers);
         return breakers();

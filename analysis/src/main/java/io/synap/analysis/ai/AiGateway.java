@@ -1,10 +1,10 @@
 package io.synap.analysis.ai;
 
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.notification.OutboundTransport;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogProjectDefinition;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -100,7 +100,8 @@ public final class AiGateway {
      *     can follow pieces
      * @throws IOException of {@code pieces}, or if the caller is gone
      */
-    public Answer generate(String project, String system, List<Message> messages, Options options, @Nullable ChunkSink pieces)
+    public Answer generate(
+            String project, String system, List<Message> messages, Options options, @Nullable ChunkSink pieces)
             throws IOException {
         LogProjectDefinition found = store.catalogue().project(project);
         List<String> order = choices.of(found);

@@ -204,7 +204,8 @@ final class AiHttpExchange implements OutboundTransport.Receiver {
             sharedBytes += shared;
             arrived.writeBytes(part);
         } else {
-            overflow = new AiProviderFailure(AiProviderFailure.Kind.FAILED, "too many long answers arrive at once; try again");
+            overflow = new AiProviderFailure(
+                    AiProviderFailure.Kind.FAILED, "too many long answers arrive at once; try again");
         }
         news.complete(true);
     }
@@ -275,7 +276,8 @@ final class AiHttpExchange implements OutboundTransport.Receiver {
             throw failure(AiProviderFailure.statusOf(json.path("error")), json);
         }
         if (json.path("promptFeedback").hasNonNull("blockReason")) {
-            throw new AiProviderFailure(AiProviderFailure.Kind.REFUSED, "a filter of the provider blocks the prompt; choose another model");
+            throw new AiProviderFailure(
+                    AiProviderFailure.Kind.REFUSED, "a filter of the provider blocks the prompt; choose another model");
         }
         if (!json.isObject() && !event.equals(ChatModelCall.DONE)) {
             throw new AiProviderFailure(AiProviderFailure.Kind.FAILED, "the provider has sent broken JSON; try again");
@@ -296,7 +298,8 @@ final class AiHttpExchange implements OutboundTransport.Receiver {
         // Servers that are built with FastAPI have a detail, which can be a structure.
         JsonNode message = error.isTextual() ? error : error.path(error.has("message") ? "message" : "detail");
         String said = message.isContainerNode() ? message.toString() : message.asText("");
-        return AiProviderFailure.of(code, error, withoutKey(said), AiProviderFailure.retryAfter(retryAfter, error, clock.instant()));
+        return AiProviderFailure.of(
+                code, error, withoutKey(said), AiProviderFailure.retryAfter(retryAfter, error, clock.instant()));
     }
 
     /** One short line, in which no word has a part of the key or is a masked key. */

@@ -46,7 +46,12 @@ final class AiProviderClient {
     /** False once the provider has refused to report its tokens, and has then answered without that. */
     private volatile boolean reportsUsage = true;
 
-    AiProviderClient(AiSettings.Provider declared, AiSettings settings, OutboundTransport outboundTransport, AiCounters all, Clock clock) {
+    AiProviderClient(
+            AiSettings.Provider declared,
+            AiSettings settings,
+            OutboundTransport outboundTransport,
+            AiCounters all,
+            Clock clock) {
         this.declared = declared;
         this.settings = settings;
         this.outboundTransport = outboundTransport;
@@ -131,7 +136,8 @@ final class AiProviderClient {
         }
     }
 
-    private AiGateway.Answer attempt(AiCircuitBreaker breaker, String model, AiRequest question, long deadline, boolean asksUsage)
+    private AiGateway.Answer attempt(
+            AiCircuitBreaker breaker, String model, AiRequest question, long deadline, boolean asksUsage)
             throws IOException, InterruptedException {
         long call;
         try {
@@ -149,7 +155,8 @@ final class AiProviderClient {
             return answer;
         } catch (AiProviderFailure failed) {
             status = failed.kind.name().toLowerCase(Locale.ROOT);
-            boolean isFault = failed.kind != AiProviderFailure.Kind.REFUSED && failed.kind != AiProviderFailure.Kind.DAILY_LIMIT;
+            boolean isFault =
+                    failed.kind != AiProviderFailure.Kind.REFUSED && failed.kind != AiProviderFailure.Kind.DAILY_LIMIT;
             if (isFault && breaker.failed(call, String.valueOf(failed.getMessage()))) {
                 // Without the provider's words, which can quote a prompt.
                 LOG.warn("the circuit breaker of the AI provider {} has opened: {}", declared.name(), status);

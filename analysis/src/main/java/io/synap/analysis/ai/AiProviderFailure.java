@@ -88,7 +88,8 @@ final class AiProviderFailure extends RuntimeException {
                     "the provider does not accept the key (" + status + "); correct it in the server's settings");
         }
         if (status == 402 || all.contains("insufficient_quota") || all.contains("credit balance is too low")) {
-            return new AiProviderFailure(Kind.QUOTA, "the quota is used up" + answer + "add credit, or choose another provider");
+            return new AiProviderFailure(
+                    Kind.QUOTA, "the quota is used up" + answer + "add credit, or choose another provider");
         }
         if (status == 404 || all.contains("model_not_found") || all.contains("not a valid model")) {
             return new AiProviderFailure(
@@ -103,7 +104,8 @@ final class AiProviderFailure extends RuntimeException {
                     Kind.RATE_LIMITED, "a rate limit or quota is reached" + answer + "try again " + when, retryAfter);
         }
         if (status >= 500 || status == 408) {
-            return new AiProviderFailure(Kind.FAILED, "the provider has failed" + answer + "try again later", retryAfter);
+            return new AiProviderFailure(
+                    Kind.FAILED, "the provider has failed" + answer + "try again later", retryAfter);
         }
         return status >= 400
                 ? new AiProviderFailure(

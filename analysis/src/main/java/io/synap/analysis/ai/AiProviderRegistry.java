@@ -3,9 +3,9 @@ package io.synap.analysis.ai;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.notification.OutboundTransport;
 import io.synap.analysis.store.AiSettings;
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogProjectDefinition;
+import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Collection;
@@ -28,7 +28,9 @@ final class AiProviderRegistry {
         catalogue = store.catalogue();
         settings = store.settings().ai();
         for (AiSettings.Provider each : settings.providers()) {
-            providers.put(each.name(), new AiProviderClient(each, settings, outboundTransport, store.counters().ai, store.clock()));
+            providers.put(
+                    each.name(),
+                    new AiProviderClient(each, settings, outboundTransport, store.counters().ai, store.clock()));
         }
     }
 

@@ -21,7 +21,11 @@ final class AiRequest {
     private final AiGateway.@Nullable ChunkSink pieces;
     private boolean hasDelivered;
 
-    AiRequest(String system, List<AiGateway.Message> messages, AiGateway.Options options, AiGateway.@Nullable ChunkSink pieces) {
+    AiRequest(
+            String system,
+            List<AiGateway.Message> messages,
+            AiGateway.Options options,
+            AiGateway.@Nullable ChunkSink pieces) {
         if (options.answerTokensMax() < 1 || options.answerTokensMax() > AiGateway.ANSWER_TOKENS_MAX) {
             throw LogCommandRequest.invalid("an answer can have from 1 to " + AiGateway.ANSWER_TOKENS_MAX + " tokens");
         }

@@ -4,8 +4,8 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.synap.analysis.store.AiCounters;
 import io.synap.analysis.store.AiSettings;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectDefinition;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.Clock;
@@ -50,8 +50,8 @@ final class AiResponseCache {
     AiGateway.Answer get(LogProjectDefinition project, List<String> order, AiRequest question, Source source)
             throws IOException, InterruptedException {
         int tokens = question.options.answerTokensMax();
-        String key =
-                SnakeCaseJson.digest(project.id(), project.createdMillis(), order, question.system, question.messages, tokens);
+        String key = SnakeCaseJson.digest(
+                project.id(), project.createdMillis(), order, question.system, question.messages, tokens);
         if (question.options.fresh()) {
             return keep(key, source);
         }
@@ -87,7 +87,8 @@ final class AiResponseCache {
     }
 
     /** The timeouts of the other call end the wait. */
-    private static Optional<AiGateway.Answer> resultOf(CompletableFuture<Optional<AiGateway.Answer>> other, AiRequest question)
+    private static Optional<AiGateway.Answer> resultOf(
+            CompletableFuture<Optional<AiGateway.Answer>> other, AiRequest question)
             throws IOException, InterruptedException {
         var _ = question.await(other, System.nanoTime() + Long.MAX_VALUE);
         if (other.isCompletedExceptionally()) {

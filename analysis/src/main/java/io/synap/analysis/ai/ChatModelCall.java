@@ -131,7 +131,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         headers.put("Accept-Encoding", "identity");
         byte[] body = request.body().getBytes(StandardCharsets.UTF_8);
         if (!asksUsage) {
-            body = SnakeCaseJson.write(SnakeCaseJson.read(body, ObjectNode.class).without("stream_options"));
+            body = SnakeCaseJson.write(
+                    SnakeCaseJson.read(body, ObjectNode.class).without("stream_options"));
         }
         exchange.post(URI.create(request.url()), headers, body, (name, data, json) -> {
             int before = chat.text.length();
@@ -245,7 +246,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
             onError(unexpected);
         }
         if (isUnreadable) {
-            throw new AiProviderFailure(AiProviderFailure.Kind.FAILED, "the provider has sent an event of an unknown form; check its type");
+            throw new AiProviderFailure(
+                    AiProviderFailure.Kind.FAILED, "the provider has sent an event of an unknown form; check its type");
         }
         if (text.length() > TEXT_CHARS_MAX) {
             throw new AiProviderFailure(
@@ -257,7 +259,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
     private AiGateway.Answer answer(AiSettings.Provider provider, String model, AiCounters.Calls counters) {
         // The library takes the end of the connection for the end of the answer.
         if (response == null || (response.finishReason() == null && !isDone)) {
-            throw new AiProviderFailure(AiProviderFailure.Kind.FAILED, "the stream has ended before the answer; try again");
+            throw new AiProviderFailure(
+                    AiProviderFailure.Kind.FAILED, "the stream has ended before the answer; try again");
         }
         TokenUsage usage = Objects.requireNonNullElseGet(response.tokenUsage(), TokenUsage::new);
         long input = count(usage.inputTokenCount());
@@ -274,7 +277,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
                             : "the model has answered without text; ask in another way, or choose another model");
         }
         boolean truncated = end != null && end != FinishReason.STOP;
-        return new AiGateway.Answer(text.substring(start), provider.name(), model, input, output, cost, false, truncated);
+        return new AiGateway.Answer(
+                text.substring(start), provider.name(), model, input, output, cost, false, truncated);
     }
 
     private static long count(@Nullable Integer tokens) {

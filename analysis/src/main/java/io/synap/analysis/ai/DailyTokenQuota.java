@@ -1,6 +1,6 @@
 package io.synap.analysis.ai;
 
-import io.synap.analysis.portion.LlmTokenEstimator;
+import io.synap.analysis.tokenbudget.LlmTokenEstimator;
 import java.time.Clock;
 import java.time.Duration;
 

@@ -21,7 +21,8 @@ interface AlertCondition {
      * @param awakeMillis since this time the server has accepted lines without a pause, so missing lines mean something
      * @param firing the labels of the alerts that fire; a pause does not resolve them
      */
-    record EvaluationContext(long millis, long lastMillis, long awakeMillis, Set<Map<String, String>> firing, int groupsMax) {
+    record EvaluationContext(
+            long millis, long lastMillis, long awakeMillis, Set<Map<String, String>> firing, int groupsMax) {
         /** Whether it counts that a group had too few lines from this time on. */
         boolean trustsLack(Map<String, String> labels, long fromMillis) {
             return fromMillis >= awakeMillis || firing.contains(labels);

@@ -1,11 +1,11 @@
 package io.synap.analysis.alert;
 
-import io.synap.analysis.notification.AlertTransition;
 import io.synap.analysis.notification.AlertNotification;
 import io.synap.analysis.notification.AlertOrigin;
-import io.synap.analysis.notification.AlertTransitionBatch;
 import io.synap.analysis.notification.AlertSilence;
 import io.synap.analysis.notification.AlertStateTracker;
+import io.synap.analysis.notification.AlertTransition;
+import io.synap.analysis.notification.AlertTransitionBatch;
 import io.synap.analysis.records.FilteredRecordScan;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
@@ -43,8 +43,8 @@ record AlertDryRun(
         boolean isComplete = true;
         if (trigger.type().readsRecords()) {
             // An absence needs the groups of the window before.
-            boolean needsGroups =
-                    trigger.type() == AlertRuleType.ABSENCE && !trigger.groupBy().isEmpty();
+            boolean needsGroups = trigger.type() == AlertRuleType.ABSENCE
+                    && !trigger.groupBy().isEmpty();
             long from = until - (needsGroups ? 2 : 1) * trigger.windowMs();
             RecordAlertCondition counts = new RecordAlertCondition(trigger, from, List.of());
             PatternIdResolver patterns = new PatternIdResolver(rooms);
@@ -56,8 +56,8 @@ record AlertDryRun(
         } else {
             condition = all.condition(rule);
         }
-        Optional<AlertCondition.Outcome> found =
-                condition.evaluate(new AlertCondition.EvaluationContext(feed.untilMillis(), until, 0, Set.of(), groupsMax));
+        Optional<AlertCondition.Outcome> found = condition.evaluate(
+                new AlertCondition.EvaluationContext(feed.untilMillis(), until, 0, Set.of(), groupsMax));
         AlertCondition.Outcome outcome = found.orElse(new AlertCondition.Outcome(List.of(), 0));
         AlertOrigin atOnce = new AlertOrigin(
                 origin.project(), origin.id(), origin.name(), origin.severity(), origin.labels(), List.of(), 0, 0);

@@ -35,7 +35,8 @@ record AlertRule(
     /** With the defaults of the type that a request names. */
     static AlertRule blank(LogCommandRequest request, String id, long now) {
         AlertTrigger trigger = AlertTrigger.blank(request);
-        AlertOrigin origin = new AlertOrigin(request.project(), id, id, "warning", new TreeMap<>(), List.of(), 0, 300_000);
+        AlertOrigin origin =
+                new AlertOrigin(request.project(), id, id, "warning", new TreeMap<>(), List.of(), 0, 300_000);
         boolean isCheap = trigger.type() != AlertRuleType.ANOMALY && trigger.type() != AlertRuleType.QUERY;
         return new AlertRule(origin, trigger, isCheap ? 10_000 : 60_000, false, now, now, 0, 0);
     }
@@ -46,7 +47,8 @@ record AlertRule(
                 origin.project(),
                 id(),
                 AlertArgumentParser.line(request, "name", origin.name()),
-                AlertArgumentParser.choice(request, "severity", origin.severity(), List.of("info", "warning", "critical")),
+                AlertArgumentParser.choice(
+                        request, "severity", origin.severity(), List.of("info", "warning", "critical")),
                 AlertArgumentParser.labels(request, "labels", origin.labels()),
                 AlertArgumentParser.texts(request, "channels", origin.channels(), CHANNELS_MAX),
                 request.integer("for_ms", origin.forMs(), 0, DAY_MILLIS),

@@ -1,21 +1,21 @@
 package io.synap.analysis.alert;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.notification.NotificationDispatcher;
 import io.synap.analysis.notification.AlertArgumentParser;
-import io.synap.analysis.notification.NotificationCommands;
 import io.synap.analysis.notification.AlertStateTracker;
+import io.synap.analysis.notification.NotificationCommands;
+import io.synap.analysis.notification.NotificationDispatcher;
 import io.synap.analysis.pattern.StoredPatternReader;
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.RoomSettings;
 import io.synap.protocol.error.ErrorCode;
@@ -77,7 +77,8 @@ final class AlertRuleCommands {
             .time("created_ms", row -> row.rule().createdMs())
             .searching("id", "name");
 
-    private static final ListQuerySchema<Active> ACTIVE_FIELDS = ListQuerySchema.<Active>of("id", row -> row.rule() + row.labels())
+    private static final ListQuerySchema<Active> ACTIVE_FIELDS = ListQuerySchema.<Active>of(
+                    "id", row -> row.rule() + row.labels())
             .text("rule", Active::rule)
             .text("severity", Active::severity)
             .text("status", Active::status)
@@ -94,8 +95,8 @@ final class AlertRuleCommands {
             .takes(NAMED + " type:string" + SETTINGS)
             .answers(SHOWN)
             .status(201);
-    private static final LogCommand LIST =
-            FIELDS.declare(LogCommand.of("logs.list_alert_rules", ProjectPermission.READ, "Lists the alert rules of a project.")
+    private static final LogCommand LIST = FIELDS.declare(
+            LogCommand.of("logs.list_alert_rules", ProjectPermission.READ, "Lists the alert rules of a project.")
                     .at("GET", ALL)
                     .takes("project:string"));
     private static final LogCommand GET = LogCommand.of(
@@ -111,12 +112,16 @@ final class AlertRuleCommands {
             .takes(NAMED + " type?:string" + SETTINGS)
             .answers(SHOWN);
     private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_alert_rule", ProjectPermission.CONFIGURE, "Deletes an alert rule, and resolves its alerts.")
+                    "logs.delete_alert_rule",
+                    ProjectPermission.CONFIGURE,
+                    "Deletes an alert rule, and resolves its alerts.")
             .at("DELETE", ONE)
             .takes(NAMED)
             .answers("id:string deleted:boolean");
     private static final LogCommand TRY = LogCommand.of(
-                    "logs.try_alert_rule", ProjectPermission.READ, "Shows what an alert rule would send, and stores nothing.")
+                    "logs.try_alert_rule",
+                    ProjectPermission.READ,
+                    "Shows what an alert rule would send, and stores nothing.")
             .at("POST", NotificationCommands.ALERTS + "/dry-run")
             .takes("project:string id?:string type?:string" + SETTINGS)
             .answers(AlertDryRun.SHOWN);
@@ -168,7 +173,8 @@ final class AlertRuleCommands {
     private void checkPattern(LogCommandRequest request) {
         String pattern = request.text(AlertTrigger.PATTERN_ID, "");
         if (!pattern.isEmpty()) {
-            var _ = new StoredPatternReader(store.rooms(request.project())).details(StoredPatternReader.checkId(pattern));
+            var _ = new StoredPatternReader(store.rooms(request.project()))
+                    .details(StoredPatternReader.checkId(pattern));
         }
     }
 
@@ -251,7 +257,8 @@ final class AlertRuleCommands {
     }
 
     private Stream<Row> rows(String project) {
-        List<AlertRule> rules = catalogue.list(AlertRule.KIND, catalogue.project(project).id());
+        List<AlertRule> rules =
+                catalogue.list(AlertRule.KIND, catalogue.project(project).id());
         return rules.stream().map(rowsOf(project, rules.size()));
     }
 

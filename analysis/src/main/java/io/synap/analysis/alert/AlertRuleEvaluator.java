@@ -1,14 +1,14 @@
 package io.synap.analysis.alert;
 
-import io.synap.analysis.notification.NotificationDispatcher;
 import io.synap.analysis.notification.AlertMatch;
 import io.synap.analysis.notification.AlertOrigin;
-import io.synap.analysis.notification.AlertTransitionBatch;
 import io.synap.analysis.notification.AlertSilence;
 import io.synap.analysis.notification.AlertStateTracker;
+import io.synap.analysis.notification.AlertTransitionBatch;
+import io.synap.analysis.notification.NotificationDispatcher;
 import io.synap.analysis.store.AlertCounters;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.NewEvent;
 import io.synap.client.transport.Durability;
@@ -76,7 +76,10 @@ final class AlertRuleEvaluator {
         if (rule == null || !rule.enabled()) {
             condition = null;
             storedGroups = List.of();
-            dueMillis = status.with(AlertStateTracker.RESOLVED).count() == status.alerts().size() ? Long.MAX_VALUE : 0;
+            dueMillis = status.with(AlertStateTracker.RESOLVED).count()
+                            == status.alerts().size()
+                    ? Long.MAX_VALUE
+                    : 0;
             return;
         }
         if (sinceMillis != rule.sinceMs()) {
@@ -143,7 +146,9 @@ final class AlertRuleEvaluator {
         hasLostRecords = false;
         Optional<AlertCondition.Outcome> outcome = Optional.empty();
         try {
-            outcome = condition == null ? Optional.of(new AlertCondition.Outcome(List.of(), 0)) : condition.evaluate(moment);
+            outcome = condition == null
+                    ? Optional.of(new AlertCondition.Outcome(List.of(), 0))
+                    : condition.evaluate(moment);
         } catch (RuntimeException failed) {
             error = AlertMatch.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
         }
@@ -159,7 +164,8 @@ final class AlertRuleEvaluator {
         long omitted = outcome.get().omitted();
         List<AlertStateTracker.Alert> alerts =
                 before.alerts().stream().map(alert -> alert.limitedTo(now)).toList();
-        AlertStateTracker.Step step = AlertStateTracker.step(origin, alerts, outcome.get().findings(), silences, untilMillis, groupsMax);
+        AlertStateTracker.Step step =
+                AlertStateTracker.step(origin, alerts, outcome.get().findings(), silences, untilMillis, groupsMax);
         status = new AlertRuleState.Status(step.alerts(), now, untilMillis, error, omitted);
         if (!step.changes().isEmpty()) {
             AlertTransitionBatch report = AlertTransitionBatch.of(now, origin, step.changes(), omitted);
@@ -183,7 +189,9 @@ final class AlertRuleEvaluator {
         storedAt = (outbox == null ? store.client() : store.client().durable(Durability.DISK))
                 .rooms(Codec.bytes())
                 .blocking()
-                .publish(room, NewEvent.of(SnakeCaseJson.write(state)).type("state").key(origin.id()))
+                .publish(
+                        room,
+                        NewEvent.of(SnakeCaseJson.write(state)).type("state").key(origin.id()))
                 .offset();
         storedMillis = store.clock().millis();
         storedOffset = offset;

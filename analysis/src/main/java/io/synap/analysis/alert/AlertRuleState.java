@@ -1,10 +1,10 @@
 package io.synap.analysis.alert;
 
 import io.synap.analysis.notification.AlertOrigin;
-import io.synap.analysis.notification.AlertTransitionBatch;
 import io.synap.analysis.notification.AlertStateTracker;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.notification.AlertTransitionBatch;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.From;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
@@ -38,7 +38,8 @@ record AlertRuleState(
      * @param untilMs all lines that were received before this time are evaluated
      * @param error of the last evaluation; else empty
      */
-    record Status(List<AlertStateTracker.Alert> alerts, long evaluatedMs, long untilMs, String error, long groupsOmitted) {
+    record Status(
+            List<AlertStateTracker.Alert> alerts, long evaluatedMs, long untilMs, String error, long groupsOmitted) {
         static final Status NONE = new Status(List.of(), 0, 0, "", 0);
 
         Stream<AlertStateTracker.Alert> with(String status) {
@@ -60,7 +61,7 @@ record AlertRuleState(
         ProjectRooms.unless(
                 ErrorCode.ROOM_NOT_FOUND,
                 () -> rooms.events(room(rooms.project()), From.first())
-                        .forEach(
-                                event -> withOffset.accept(SnakeCaseJson.read(event.value(), AlertRuleState.class), event.offset())));
+                        .forEach(event -> withOffset.accept(
+                                SnakeCaseJson.read(event.value(), AlertRuleState.class), event.offset())));
     }
 }

@@ -1,10 +1,10 @@
 package io.synap.analysis.alert;
 
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.index.LogIndex;
-import io.synap.analysis.notification.NotificationDispatcher;
 import io.synap.analysis.notification.NotificationCommands;
+import io.synap.analysis.notification.NotificationDispatcher;
 import io.synap.analysis.notification.OutboundTransport;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
@@ -54,7 +54,8 @@ public final class AlertService {
     private @Nullable ScheduledThreadPoolExecutor threads;
 
     /** Starts nothing. */
-    public AlertService(LogProjectStore store, LogIndex index, OutboundTransport outboundTransport, ServerMetricSource figures) {
+    public AlertService(
+            LogProjectStore store, LogIndex index, OutboundTransport outboundTransport, ServerMetricSource figures) {
         this.figures = figures;
         this.index = index;
         this.store = store;
@@ -141,7 +142,8 @@ public final class AlertService {
             var _ = threads.scheduleWithFixedDelay(
                     this::wakeChannels, WAKE_CHANNELS_SECONDS, WAKE_CHANNELS_SECONDS, TimeUnit.SECONDS);
         }
-        ProjectAlertEvaluator run = projects.computeIfAbsent(project, id -> new ProjectAlertEvaluator(store, channels, this::condition, id));
+        ProjectAlertEvaluator run = projects.computeIfAbsent(
+                project, id -> new ProjectAlertEvaluator(store, channels, this::condition, id));
         run.markDue();
         offer(run);
     }
@@ -208,6 +210,8 @@ public final class AlertService {
 
     /** Why no rule of a project can be evaluated; else empty. */
     String error(String project) {
-        return Optional.ofNullable(projects.get(project)).map(ProjectAlertEvaluator::error).orElse("");
+        return Optional.ofNullable(projects.get(project))
+                .map(ProjectAlertEvaluator::error)
+                .orElse("");
     }
 }

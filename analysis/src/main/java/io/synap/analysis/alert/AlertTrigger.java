@@ -83,11 +83,15 @@ record AlertTrigger(
                 AlertArgumentParser.labels(request, "filters", filters),
                 AlertArgumentParser.texts(request, "group_by", groupBy, GROUP_LABELS_MAX),
                 request.integer(
-                        "window_ms", windowMs, 1000, type == AlertRuleType.ANOMALY ? HOUR_MILLIS : 7 * 24 * HOUR_MILLIS),
+                        "window_ms",
+                        windowMs,
+                        1000,
+                        type == AlertRuleType.ANOMALY ? HOUR_MILLIS : 7 * 24 * HOUR_MILLIS),
                 request.has("threshold") ? number(request.arguments().path("threshold")) : threshold,
                 AnomalySensitivity.of(request.text("sensitivity", sensitivity)).text(),
                 request.text("query", query),
-                AlertArgumentParser.choice(request, "operator", operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
+                AlertArgumentParser.choice(
+                        request, "operator", operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
                 request.integer("delay_ms", delayMs, 0, HOUR_MILLIS),
                 type == AlertRuleType.REQUESTS
                         ? AlertArgumentParser.choice(request, "metric", metric, RequestAlertCondition.METRICS)

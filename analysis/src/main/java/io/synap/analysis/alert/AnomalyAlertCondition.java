@@ -1,7 +1,7 @@
 package io.synap.analysis.alert;
 
-import io.synap.analysis.anomaly.RecentAnomalyDetector;
 import io.synap.analysis.anomaly.AnomalySensitivity;
+import io.synap.analysis.anomaly.RecentAnomalyDetector;
 import io.synap.analysis.notification.AlertMatch;
 import io.synap.analysis.parse.LogEntryLevel;
 import io.synap.analysis.store.LogProjectStore;
@@ -29,7 +29,8 @@ record AnomalyAlertCondition(LogProjectStore store, String project, AlertTrigger
         }
         Duration window = Duration.ofMillis(Math.max(trigger.windowMs(), now - moment.lastMillis()));
         Map<Map<String, String>, AlertMatch> found = new LinkedHashMap<>();
-        for (var anomaly : RecentAnomalyDetector.recent(store, project, window, AnomalySensitivity.of(trigger.sensitivity()))) {
+        for (var anomaly :
+                RecentAnomalyDetector.recent(store, project, window, AnomalySensitivity.of(trigger.sensitivity()))) {
             SortedMap<String, String> labels =
                     new TreeMap<>(Map.of("kind", anomaly.kind().text()));
             Optional.ofNullable(anomaly.patternId()).ifPresent(id -> labels.put(AlertTrigger.PATTERN_ID, id));

@@ -1,12 +1,12 @@
 package io.synap.analysis.alert;
 
+import io.synap.analysis.records.FilteredRecordScan;
 import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.records.LogRecordQuery.Found;
-import io.synap.analysis.records.FilteredRecordScan;
-import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.store.LogRecord;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.LogRecord;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;

@@ -1,11 +1,11 @@
 package io.synap.analysis.alert;
 
-import io.synap.analysis.notification.NotificationDispatcher;
 import io.synap.analysis.notification.AlertMatch;
 import io.synap.analysis.notification.AlertSilence;
+import io.synap.analysis.notification.NotificationDispatcher;
 import io.synap.analysis.records.FilteredRecordScan;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.From;
 import java.time.Duration;
@@ -56,7 +56,11 @@ final class ProjectAlertEvaluator {
     private long awakeMillis;
 
     /** @param conditions makes those that read no records */
-    ProjectAlertEvaluator(LogProjectStore store, NotificationDispatcher channels, Function<AlertRule, AlertCondition> conditions, String project) {
+    ProjectAlertEvaluator(
+            LogProjectStore store,
+            NotificationDispatcher channels,
+            Function<AlertRule, AlertCondition> conditions,
+            String project) {
         this.store = store;
         this.channels = channels;
         this.conditions = conditions;
@@ -131,7 +135,10 @@ final class ProjectAlertEvaluator {
         CommittedRecordReader feed = new CommittedRecordReader(store, rooms);
         awakeMillis = feed.isRefusing() ? now : awakeMillis;
         runs.values().forEach(run -> run.skipTo(feed.firstOffset()));
-        long offset = runs.values().stream().mapToLong(AlertRuleEvaluator::offset).min().orElse(Long.MAX_VALUE);
+        long offset = runs.values().stream()
+                .mapToLong(AlertRuleEvaluator::offset)
+                .min()
+                .orElse(Long.MAX_VALUE);
         boolean hasReadAll = offset >= feed.endOffset()
                 || feed.read(
                         From.offset(offset),

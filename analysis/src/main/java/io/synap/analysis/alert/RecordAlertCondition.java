@@ -56,8 +56,9 @@ final class RecordAlertCondition implements AlertCondition {
         this.trigger = trigger;
         this.sinceMillis = sinceMillis;
         filter = trigger.filter();
-        groupBy =
-                trigger.isForUnseen() && trigger.groupBy().isEmpty() ? List.of(AlertTrigger.PATTERN_ID) : trigger.groupBy();
+        groupBy = trigger.isForUnseen() && trigger.groupBy().isEmpty()
+                ? List.of(AlertTrigger.PATTERN_ID)
+                : trigger.groupBy();
         stepMillis = Math.ceilDiv(trigger.windowMs(), STEPS);
         stored.forEach(group -> groups.put(group.labels, group));
     }
@@ -148,7 +149,8 @@ final class RecordAlertCondition implements AlertCondition {
     private List<AlertMatch> frequent(EvaluationContext moment) {
         List<AlertMatch> findings = new ArrayList<>();
         String what = trigger.isForUnseen() ? "unseen pattern" : "record";
-        String limit = trigger.type() == AlertRuleType.RATE ? ", more than " + AlertCondition.number(trigger.threshold()) : "";
+        String limit =
+                trigger.type() == AlertRuleType.RATE ? ", more than " + AlertCondition.number(trigger.threshold()) : "";
         for (Group group : groups.values()) {
             long count = Math.max(group.peak, count(group, moment.millis()));
             group.peak = 0;

@@ -58,7 +58,8 @@ final class RequestAlertCondition implements AlertCondition {
             throw LogCommandRequest.invalid("window_ms of a rule on requests must be whole minutes");
         }
         if (trigger.threshold() < 0 || (trigger.metric().equals("error_rate") && trigger.threshold() > 1)) {
-            throw LogCommandRequest.invalid("threshold must not be negative, and that of error_rate is a share from 0 to 1");
+            throw LogCommandRequest.invalid(
+                    "threshold must not be negative, and that of error_rate is a share from 0 to 1");
         }
     }
 
@@ -158,7 +159,8 @@ final class RequestAlertCondition implements AlertCondition {
         return new RollupQuery(store, List.of(project), filter);
     }
 
-    private Map<SortedMap<String, String>, RequestStatistics> read(RollupQuery reading, long fromMillis, long toMillis) {
+    private Map<SortedMap<String, String>, RequestStatistics> read(
+            RollupQuery reading, long fromMillis, long toMillis) {
         return reading.statistics(fromMillis, toMillis, this::labels, new TreeMap<>(Map.of("overflow", "true")));
     }
 
@@ -169,7 +171,8 @@ final class RequestAlertCondition implements AlertCondition {
     }
 
     private void find(
-            Map<SortedMap<String, String>, RequestStatistics> groups, Map<SortedMap<String, String>, AlertMatch> findings) {
+            Map<SortedMap<String, String>, RequestStatistics> groups,
+            Map<SortedMap<String, String>, AlertMatch> findings) {
         groups.forEach((labels, figures) -> {
             double value = switch (trigger.metric()) {
                 case "error_rate" -> figures.errorRate();
@@ -185,12 +188,13 @@ final class RequestAlertCondition implements AlertCondition {
     }
 
     private String summary(double value, long count) {
-        String requests = count + (count == 1 ? " request in " : " requests in ") + AlertCondition.time(trigger.windowMs());
+        String requests =
+                count + (count == 1 ? " request in " : " requests in ") + AlertCondition.time(trigger.windowMs());
         String unit = trigger.metric().startsWith("p") ? " ms" : "";
         String limit = " (" + trigger.operator() + " " + AlertCondition.number(trigger.threshold()) + unit + ")";
         return trigger.metric().equals("count")
                 ? requests + limit
-                : trigger.metric() + " is " + AlertCondition.number(RequestStatistics.rounded(value)) + unit + " for " + requests
-                        + limit;
+                : trigger.metric() + " is " + AlertCondition.number(RequestStatistics.rounded(value)) + unit + " for "
+                        + requests + limit;
     }
 }

@@ -2,8 +2,8 @@ package io.synap.analysis.anomaly;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.records.FilteredRecordScan;
@@ -19,11 +19,11 @@ import java.util.stream.Stream;
 
 /** The command that finds anomalies. Thread-safe. */
 public final class AnomalyCommands {
-    private static final LogCommand FIND = FullScanRunner.declare(
-            LogCommand.of("logs.find_anomalies", ProjectPermission.READ, "Finds what is unusual in the records of a project.")
-                    .at("POST", LogCommand.PROJECT + "/anomalies")
-                    .takes("sensitivity?:string kinds?:array window_ms?:integer history_ms?:integer session?:string")
-                    .answers("findings:array total:integer kinds:object records:integer window_ms:integer"));
+    private static final LogCommand FIND = FullScanRunner.declare(LogCommand.of(
+                    "logs.find_anomalies", ProjectPermission.READ, "Finds what is unusual in the records of a project.")
+            .at("POST", LogCommand.PROJECT + "/anomalies")
+            .takes("sensitivity?:string kinds?:array window_ms?:integer history_ms?:integer session?:string")
+            .answers("findings:array total:integer kinds:object records:integer window_ms:integer"));
 
     public static final List<LogCommand> COMMANDS = List.of(FIND);
 

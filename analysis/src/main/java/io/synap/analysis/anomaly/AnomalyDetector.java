@@ -3,8 +3,8 @@ package io.synap.analysis.anomaly;
 import io.synap.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.analysis.pattern.PatternLookup;
 import io.synap.analysis.pattern.PatternSummary;
-import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.records.FilteredRecordScan.Progress;
+import io.synap.analysis.records.LogRecordQuery.Found;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -116,7 +116,8 @@ public final class AnomalyDetector {
         all.addAll(AnomalyDeduplicator.besides(
                 all, new RateAnomalyDetector(counts, windows, options.sensitivity(), limits).findings(all, progress)));
         // A small change shows only over a longer time.
-        List<AnomalyFinding> slow = new RateAnomalyDetector(counts, windows.wider(), options.sensitivity(), limits).findings(all, progress);
+        List<AnomalyFinding> slow =
+                new RateAnomalyDetector(counts, windows.wider(), options.sensitivity(), limits).findings(all, progress);
         all.addAll(AnomalyDeduplicator.besides(
                 all, slow.stream().filter(each -> each.kind() == Kind.FREQUENCY).toList()));
         all.addAll(sessions.findings(windows.startMillis(), windows.endMillis()));

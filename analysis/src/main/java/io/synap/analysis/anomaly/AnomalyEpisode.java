@@ -24,7 +24,8 @@ record AnomalyEpisode(int first, int last, int peak) {
                 AnomalyEpisode before = !all.isEmpty() && window - all.getLast().last <= 2
                         ? all.removeLast()
                         : new AnomalyEpisode(window, window, window);
-                all.add(new AnomalyEpisode(before.first, window, scores[window] > scores[before.peak] ? window : before.peak));
+                all.add(new AnomalyEpisode(
+                        before.first, window, scores[window] > scores[before.peak] ? window : before.peak));
             }
         }
         return all;

@@ -2,13 +2,13 @@ package io.synap.analysis.anomaly;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.records.FilteredRecordScan;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;

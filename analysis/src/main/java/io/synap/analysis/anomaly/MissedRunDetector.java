@@ -21,7 +21,8 @@ final class MissedRunDetector {
     private MissedRunDetector() {}
 
     /** @param around the counts of its source; nothing is missed after their end */
-    static List<AnomalyFinding> missedRuns(RecordCountSeries series, CountBucket[] cells, double[] around, DetectionWindows windows) {
+    static List<AnomalyFinding> missedRuns(
+            RecordCountSeries series, CountBucket[] cells, double[] around, DetectionWindows windows) {
         List<CountBucket> runs = IntStream.range(0, cells.length)
                 .filter(window -> cells[window].count > 0 && (window == 0 || cells[window - 1].count == 0))
                 .mapToObj(window -> cells[window])
@@ -62,7 +63,8 @@ final class MissedRunDetector {
                         new Measure(Math.sqrt(pauses[i] / threshold), 0, pauses[i] / interval, threshold / interval),
                         run,
                         "The pattern comes every " + AnomalyTextFormat.duration(interval) + ", and did not come for "
-                                + AnomalyTextFormat.duration(pauses[i]) + "; the threshold is " + AnomalyTextFormat.number(threshold / interval)
+                                + AnomalyTextFormat.duration(pauses[i]) + "; the threshold is "
+                                + AnomalyTextFormat.number(threshold / interval)
                                 + " intervals, a quarter more than its other pauses."));
             }
         }

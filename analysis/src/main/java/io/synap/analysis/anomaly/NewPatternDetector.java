@@ -24,7 +24,8 @@ final class NewPatternDetector {
 
     private NewPatternDetector() {}
 
-    static List<AnomalyFinding> findings(TimeBucketCounts counts, PatternLookup known, AnomalyDetector.Options options, long widthMillis) {
+    static List<AnomalyFinding> findings(
+            TimeBucketCounts counts, PatternLookup known, AnomalyDetector.Options options, long widthMillis) {
         List<CountBucket> steps = counts.total.values().stream()
                 .sorted(Comparator.comparingLong(each -> each.firstMillis))
                 .toList();
@@ -99,7 +100,8 @@ final class NewPatternDetector {
         return run;
     }
 
-    static AnomalyFinding finding(RecordCountSeries pattern, CountBucket run, long before, double interval, AnomalySensitivity sensitivity) {
+    static AnomalyFinding finding(
+            RecordCountSeries pattern, CountBucket run, long before, double interval, AnomalySensitivity sensitivity) {
         double threshold = threshold(pattern.level, sensitivity);
         return pattern.finding(
                 Kind.NEW_PATTERN,

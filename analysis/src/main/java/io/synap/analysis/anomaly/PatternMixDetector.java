@@ -73,8 +73,9 @@ final class PatternMixDetector {
                 .map(each -> (Math.cbrt(each) - median) / (root - median))
                 .toArray();
         List<AnomalyEpisode> episodes = AnomalyEpisode.of(scores);
-        double threshold =
-                Math.max(Math.pow(root, 3), AnomalyEpisode.recurrenceThreshold(episodes, window -> distances[window], deviations / 2));
+        double threshold = Math.max(
+                Math.pow(root, 3),
+                AnomalyEpisode.recurrenceThreshold(episodes, window -> distances[window], deviations / 2));
         List<AnomalyFinding> found = new ArrayList<>();
         for (AnomalyEpisode each : episodes) {
             Lead lead = leads[each.peak()];
@@ -87,7 +88,8 @@ final class PatternMixDetector {
                                 windows.start(each.last() + 1),
                                 measure,
                                 lead.cell(),
-                                "The shares of the patterns were at a distance of " + AnomalyTextFormat.number(measure.observed())
+                                "The shares of the patterns were at a distance of "
+                                        + AnomalyTextFormat.number(measure.observed())
                                         + " from their usual ones, most of all for this pattern; the threshold is "
                                         + AnomalyTextFormat.number(threshold)
                                         + ", which is far outside the variation of the other windows around "

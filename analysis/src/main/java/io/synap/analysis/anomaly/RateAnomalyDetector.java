@@ -35,7 +35,8 @@ final class RateAnomalyDetector {
     private final List<RecordCountSeries> examined;
     private final double deviations;
 
-    RateAnomalyDetector(TimeBucketCounts counts, DetectionWindows windows, AnomalySensitivity sensitivity, Set<String> limits) {
+    RateAnomalyDetector(
+            TimeBucketCounts counts, DetectionWindows windows, AnomalySensitivity sensitivity, Set<String> limits) {
         this.windows = windows;
         this.limits = limits;
         this.sensitivity = sensitivity;
@@ -116,7 +117,12 @@ final class RateAnomalyDetector {
     }
 
     /** @param sign 1 for rises, -1 for drops */
-    private void changes(RecordCountSeries series, CountBucket[] cells, SeasonalBaseline baseline, int sign, List<AnomalyFinding> found) {
+    private void changes(
+            RecordCountSeries series,
+            CountBucket[] cells,
+            SeasonalBaseline baseline,
+            int sign,
+            List<AnomalyFinding> found) {
         double[] scores = new double[cells.length];
         for (int window = 0; window < cells.length; window++) {
             double count = baseline.counts[window];
@@ -131,7 +137,8 @@ final class RateAnomalyDetector {
             }
         }
         List<AnomalyEpisode> episodes = AnomalyEpisode.of(scores);
-        double habit = AnomalyEpisode.recurrenceThreshold(episodes, window -> Math.pow(baseline.counts[window], sign), deviations / 2);
+        double habit = AnomalyEpisode.recurrenceThreshold(
+                episodes, window -> Math.pow(baseline.counts[window], sign), deviations / 2);
         for (AnomalyEpisode each : episodes) {
             double count = baseline.counts[each.peak()];
             if (Math.pow(count, sign) < habit) {
@@ -143,7 +150,8 @@ final class RateAnomalyDetector {
             double threshold = isByHabit ? Math.pow(habit, sign) : byChance;
             String reason = isByHabit
                     ? "which is well beyond its other " + (episodes.size() - 1) + (sign > 0 ? " bursts" : " drops")
-                    : "which is " + AnomalyTextFormat.number(deviations) + " standard deviations of its usual variation away";
+                    : "which is " + AnomalyTextFormat.number(deviations)
+                            + " standard deviations of its usual variation away";
             found.add(series.finding(
                     Kind.FREQUENCY,
                     windows.start(each.first()),
@@ -179,7 +187,8 @@ final class RateAnomalyDetector {
         return Math.max((double) pauses[pauses.length - 3], (double) windows.widthMillis() / 2);
     }
 
-    private void silences(RecordCountSeries series, CountBucket[] cells, SeasonalBaseline baseline, List<AnomalyFinding> found) {
+    private void silences(
+            RecordCountSeries series, CountBucket[] cells, SeasonalBaseline baseline, List<AnomalyFinding> found) {
         int[] active = IntStream.range(0, cells.length)
                 .filter(window -> cells[window].count > 0)
                 .toArray();

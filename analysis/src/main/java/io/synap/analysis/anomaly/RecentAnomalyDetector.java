@@ -60,7 +60,8 @@ public final class RecentAnomalyDetector {
      * @param window at most an hour counts
      * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND
      */
-    public static List<AnomalyFinding> recent(LogProjectStore store, String project, Duration window, AnomalySensitivity sensitivity) {
+    public static List<AnomalyFinding> recent(
+            LogProjectStore store, String project, Duration window, AnomalySensitivity sensitivity) {
         ProjectRooms rooms = store.rooms(project);
         RecentAnomalyDetector recent = new RecentAnomalyDetector(store.clock().millis(), window, sensitivity);
         new StoredPatternReader(rooms)
@@ -166,7 +167,8 @@ public final class RecentAnomalyDetector {
                     RecordCountSeries series = series(each);
                     series.all.add(each.count(), first(each), Objects.requireNonNullElse(each.lastSeenMs(), nowMillis));
                     if (interval >= NewPatternDetector.threshold(series.level, sensitivity)) {
-                        out.accept(NewPatternDetector.finding(series, series.all, recordsBefore, interval, sensitivity));
+                        out.accept(
+                                NewPatternDetector.finding(series, series.all, recordsBefore, interval, sensitivity));
                     }
                 })
                 .sorted(AnomalyDetector.ORDER)
@@ -183,7 +185,8 @@ public final class RecentAnomalyDetector {
         List<PatternActivity> patterns = finding.patternId() == null
                 ? List.copyOf(active.values())
                 : Optional.ofNullable(active.get(finding.patternId())).stream().toList();
-        long hour = Math.ceilDiv(finding.fromMs() - DetectionWindows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS) * HOUR_MILLIS;
+        long hour = Math.ceilDiv(finding.fromMs() - DetectionWindows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS)
+                * HOUR_MILLIS;
         if (patterns.stream().allMatch(each -> first(each.pattern()) > hour) || finding.kind() == Kind.MIX) {
             return false;
         }

@@ -49,7 +49,8 @@ final class RecordCountSeries {
         return isPattern() ? "pattern" : id.isEmpty() ? "project" : "source";
     }
 
-    AnomalyFinding finding(Kind kind, long fromMillis, long toMillis, Measure measure, CountBucket example, String explanation) {
+    AnomalyFinding finding(
+            Kind kind, long fromMillis, long toMillis, Measure measure, CountBucket example, String explanation) {
         RecordCountSeries origin = isPattern() ? source : this;
         return new AnomalyFinding(
                 kind,

@@ -157,7 +157,9 @@ final class SeasonalBaseline {
 
     /** About how many records come together, as those of one request do. */
     double burstSize() {
-        return Math.min(CLUMP_MAX, 1 + RobustStatistics.median(Arrays.copyOfRange(expected, first, last + 1)) * spread * spread);
+        return Math.min(
+                CLUMP_MAX,
+                1 + RobustStatistics.median(Arrays.copyOfRange(expected, first, last + 1)) * spread * spread);
     }
 
     String describe() {

@@ -136,8 +136,9 @@ final class SessionAnomalyDetector {
                 long mask = 1L << one | 1L << other;
                 Measure missing = exception(with - both[one][other], with);
                 if (missing != null) {
-                    String text = "The session lacks this pattern, as only " + AnomalyTextFormat.number(with - both[one][other])
-                            + " of the " + AnomalyTextFormat.number(with) + " sessions with " + pair + " do";
+                    String text = "The session lacks this pattern, as only "
+                            + AnomalyTextFormat.number(with - both[one][other]) + " of the "
+                            + AnomalyTextFormat.number(with) + " sessions with " + pair + " do";
                     report(all, mask, 1L << one, steps.get(other), missing, text, found);
                 }
                 Measure extra = exception(both[one][other], with * share);
@@ -166,14 +167,19 @@ final class SessionAnomalyDetector {
             Measure measure,
             String text,
             Map<String, AnomalyFinding> found) {
-        String explanation = text + "; up to " + AnomalyTextFormat.number(measure.threshold()) + " sessions count as an exception.";
+        String explanation =
+                text + "; up to " + AnomalyTextFormat.number(measure.threshold()) + " sessions count as an exception.";
         all.stream()
                 .filter(each -> (each.steps & mask) == steps)
                 .forEach(each -> report(each, pattern, measure, explanation, found));
     }
 
     private static void report(
-            Session session, RecordCountSeries pattern, Measure measure, String text, Map<String, AnomalyFinding> found) {
+            Session session,
+            RecordCountSeries pattern,
+            Measure measure,
+            String text,
+            Map<String, AnomalyFinding> found) {
         AnomalyFinding finding = pattern.finding(
                 Kind.SESSION, session.all.firstMillis, session.all.lastMillis + 1, measure, session.all, text);
         found.merge(

@@ -113,7 +113,8 @@ final class SlowdownDetector {
                 scores,
                 i -> all.get(i).records.count < VALUES_MIN ? 0 : (all.get(i).mean() - usual) / margins[i]);
         List<AnomalyEpisode> episodes = AnomalyEpisode.of(scores);
-        double habit = AnomalyEpisode.recurrenceThreshold(episodes, i -> Math.exp(all.get(i).mean()), deviations / 2);
+        double habit = AnomalyEpisode.recurrenceThreshold(
+                episodes, i -> Math.exp(all.get(i).mean()), deviations / 2);
         List<AnomalyFinding> found = new ArrayList<>();
         for (AnomalyEpisode each : episodes) {
             Step peak = all.get(each.peak());
@@ -129,7 +130,8 @@ final class SlowdownDetector {
                         all.get(each.last()).records.lastMillis + 1,
                         measure,
                         peak.records,
-                        name + " was typically " + AnomalyTextFormat.number(measure.observed()) + unit + " in " + peak.records.count
+                        name + " was typically " + AnomalyTextFormat.number(measure.observed()) + unit + " in "
+                                + peak.records.count
                                 + " records in a row where about " + AnomalyTextFormat.number(measure.expected())
                                 + " is usual; the threshold is " + AnomalyTextFormat.number(measure.threshold())
                                 + ", which its variation at other times does not reach."));

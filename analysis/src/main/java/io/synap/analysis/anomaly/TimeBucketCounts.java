@@ -58,7 +58,9 @@ final class TimeBucketCounts {
             // A known pattern shares its texts.
             PatternSummary summary = known.find(record.patternId()).orElse(null);
             pattern = summary == null
-                    ? new RecordCountSeries(record.patternId(), AnomalyTextFormat.cut(record.stored().template()))
+                    ? new RecordCountSeries(
+                            record.patternId(),
+                            AnomalyTextFormat.cut(record.stored().template()))
                     : new RecordCountSeries(summary.id(), summary.template());
             pattern.source = source;
             pattern.cells = summary != null && summary.count() < RateAnomalyDetector.RECORDS_MIN ? null : pattern.cells;

@@ -93,7 +93,8 @@ final class ValueOutlierDetector {
         }
         record.entry().fields().entrySet().stream()
                 .limit(PER_RECORD_MAX)
-                .forEach(each -> add(new Key(pattern, 0, 0, AnomalyTextFormat.cut(each.getKey())), each.getValue(), record));
+                .forEach(each ->
+                        add(new Key(pattern, 0, 0, AnomalyTextFormat.cut(each.getKey())), each.getValue(), record));
     }
 
     /** The texts between the constant parts of the template, as far as the message has those parts. */
@@ -227,7 +228,8 @@ final class ValueOutlierDetector {
             double threshold = fence(byRank, count, outliers, logOdds);
             List<Seen> above =
                     falling.stream().filter(each -> each.max > threshold).toList();
-            CountBucket examined = above.stream().map(each -> each.examined).reduce(new CountBucket(), CountBucket::addAll);
+            CountBucket examined =
+                    above.stream().map(each -> each.examined).reduce(new CountBucket(), CountBucket::addAll);
             if (isException(
                     variable, above.stream().mapToLong(each -> each.count).sum(), examined)) {
                 Seen top = above.stream()
@@ -245,7 +247,8 @@ final class ValueOutlierDetector {
                                 examined.lastMillis + 1,
                                 new Measure(1 + Math.log10(top.max / threshold), top.max, median, threshold),
                                 top.examined,
-                                key.name() + " reached " + AnomalyTextFormat.number(top.max) + variable.unit + " where about "
+                                key.name() + " reached " + AnomalyTextFormat.number(top.max) + variable.unit
+                                        + " where about "
                                         + AnomalyTextFormat.number(median) + " is usual; "
                                         + examined.count + " of " + count + " values are above the threshold of "
                                         + AnomalyTextFormat.number(threshold)
@@ -288,7 +291,8 @@ final class ValueOutlierDetector {
                                     threshold),
                             seen.examined,
                             key.name() + " has few different values, and was \"" + text + "\" in only " + seen.count
-                                    + " of " + variable.all.count + " records; up to " + AnomalyTextFormat.number(threshold)
+                                    + " of " + variable.all.count + " records; up to "
+                                    + AnomalyTextFormat.number(threshold)
                                     + " count as rare."));
         }
     }

@@ -4,17 +4,17 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.ai.AiGateway;
 import io.synap.analysis.assistant.PromptCache.Prepared;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.knowledge.KnowledgeSuggester;
 import io.synap.analysis.meaning.SemanticPatternSearch;
-import io.synap.analysis.redaction.TextRedactor;
 import io.synap.analysis.redaction.InvisibleCharacterFilter;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.redaction.TextRedactor;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -50,14 +50,18 @@ public final class AssistantCommands {
                     + " cached?:boolean truncated?:boolean prompt?:object";
 
     private static final LogCommand EXPLAIN = LogCommand.of(
-                    "logs.explain", ProjectPermission.READ, "Explains a pattern, an entry or an analysis, by a model or by rules.")
+                    "logs.explain",
+                    ProjectPermission.READ,
+                    "Explains a pattern, an entry or an analysis, by a model or by rules.")
             .at("POST", LogCommand.PROJECT + "/explain")
             .takes("project:string pattern_id?:string text?:string" + OPTIONS)
             .answers(ANSWER)
             .answersAs(JSON, EVENTS)
             .with(LogCommand.Trait.AI, LogCommand.Trait.STREAMS);
     private static final LogCommand CHAT = LogCommand.of(
-                    "logs.chat", ProjectPermission.READ, "Answers a question about an analysis, by a model or by rules.")
+                    "logs.chat",
+                    ProjectPermission.READ,
+                    "Answers a question about an analysis, by a model or by rules.")
             .at("POST", LogCommand.PROJECT + "/chat")
             .takes("project:string message?:string messages?:array" + OPTIONS)
             .answers(ANSWER)
@@ -73,7 +77,8 @@ public final class AssistantCommands {
     private @Nullable PromptCache prompts;
 
     /** Loads nothing. */
-    public AssistantCommands(LogProjectStore store, AiGateway ai, SemanticPatternSearch meaning, KnowledgeSuggester knowledge) {
+    public AssistantCommands(
+            LogProjectStore store, AiGateway ai, SemanticPatternSearch meaning, KnowledgeSuggester knowledge) {
         this.store = store;
         this.ai = ai;
         this.meaning = meaning;
@@ -95,14 +100,15 @@ public final class AssistantCommands {
                                         || !request.header("accept").contains(JSON)));
     }
 
-    private LogCommandReply reply(LogCommandRequest request, AssistantQuery query, boolean streamsByDefault) throws IOException {
+    private LogCommandReply reply(LogCommandRequest request, AssistantQuery query, boolean streamsByDefault)
+            throws IOException {
         String mode = request.text("ai", "auto");
         if (!MODES.contains(mode)) {
             throw LogCommandRequest.invalid("ai must be auto, required or off");
         }
         int answerTokens = (int) request.integer("answer_tokens", ANSWER_TOKENS, 1, AiGateway.ANSWER_TOKENS_MAX);
-        ParsedRequest parsedRequest =
-                new ParsedRequest(query, mode, new AiGateway.Options(answerTokens, request.flag("fresh"), request.caller()::isGone));
+        ParsedRequest parsedRequest = new ParsedRequest(
+                query, mode, new AiGateway.Options(answerTokens, request.flag("fresh"), request.caller()::isGone));
         if (request.flag("preview")) {
             Prepared prepared = prepare(parsedRequest);
             return LogCommandReply.of(prepared.sources()
@@ -187,7 +193,8 @@ public final class AssistantCommands {
         var _ = AssistantPrompt.room(query, TextRedactor.of(store));
         AssistantEvidence evidence = new EvidenceCollector(store, meaning, knowledge, query).evidence();
         String notice = "No model has answered: " + reason + ". This answer comes from rules and the knowledge base.";
-        String text = RuleBasedAnswer.of(query, evidence, TextRedactor.of(store)) + (reason.isEmpty() ? "" : "\n\n" + notice);
+        String text =
+                RuleBasedAnswer.of(query, evidence, TextRedactor.of(store)) + (reason.isEmpty() ? "" : "\n\n" + notice);
         if (events != null) {
             events.send("text", object().put("text", text));
         }
@@ -199,8 +206,11 @@ public final class AssistantCommands {
     private Prepared prepare(ParsedRequest parsedRequest) {
         return prompts().get(parsedRequest.query(), () -> {
             int room = AssistantPrompt.room(parsedRequest.query(), TextRedactor.of(store));
-            AssistantEvidence evidence = new EvidenceCollector(store, meaning, knowledge, parsedRequest.query()).evidence();
-            return new Prepared(AssistantPrompt.of(parsedRequest.query(), evidence, room, TextRedactor.of(store)), evidence.sources());
+            AssistantEvidence evidence =
+                    new EvidenceCollector(store, meaning, knowledge, parsedRequest.query()).evidence();
+            return new Prepared(
+                    AssistantPrompt.of(parsedRequest.query(), evidence, room, TextRedactor.of(store)),
+                    evidence.sources());
         });
     }
 

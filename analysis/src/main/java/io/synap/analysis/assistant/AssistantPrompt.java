@@ -6,12 +6,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.analysis.ai.AiGateway;
 import io.synap.analysis.command.LogCommandRequest;
-import io.synap.analysis.portion.TokenBudget;
-import io.synap.analysis.portion.LlmTokenEstimator;
 import io.synap.analysis.redaction.TextRedactor;
 import io.synap.analysis.report.AnalysisReport.TopPattern;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ClasspathResources;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.tokenbudget.LlmTokenEstimator;
+import io.synap.analysis.tokenbudget.TokenBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -97,7 +97,9 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
                 "knowledge",
                 evidence.knowledge(),
                 1,
-                each -> SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(each).retain("title", "cause", "solution", "links"));
+                each -> SnakeCaseJson.MAPPER
+                        .<ObjectNode>valueToTree(each)
+                        .retain("title", "cause", "solution", "links"));
         if (query.isNarrow()) {
             data.add("anomalies", evidence.anomalies(), 1, each -> object().put("explanation", each.explanation()));
             data.add(
@@ -112,7 +114,8 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
         String code =
                 UUID.nameUUIDFromBytes(line.getBytes(StandardCharsets.UTF_8)).toString();
         String message = "BEGIN DATA " + code + "\n" + line + "\nEND DATA " + code + "\n\n" + task;
-        return new AssistantPrompt(SYSTEM, message, SYSTEM_TOKENS + LlmTokenEstimator.count(message), redaction.counts());
+        return new AssistantPrompt(
+                SYSTEM, message, SYSTEM_TOKENS + LlmTokenEstimator.count(message), redaction.counts());
     }
 
     /** The count of a pattern that can still grow is rounded, so that a further record does not miss the cache. */
@@ -192,7 +195,8 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
         private static JsonNode cut(JsonNode row, int tokensMax) {
             ObjectNode copy = object();
             row.forEachEntry((name, value) -> copy.set(
-                    name, value.isTextual() ? TextNode.valueOf(LlmTokenEstimator.cut(value.textValue(), tokensMax)) : value));
+                    name,
+                    value.isTextual() ? TextNode.valueOf(LlmTokenEstimator.cut(value.textValue(), tokensMax)) : value));
             return copy;
         }
     }

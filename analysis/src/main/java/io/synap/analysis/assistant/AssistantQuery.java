@@ -14,7 +14,8 @@ import java.util.List;
  * @param messages of a chat; the last one is the question
  * @param budget of the prompt, in tokens
  */
-record AssistantQuery(String project, String analysis, String patternId, String text, List<AiGateway.Message> messages, int budget) {
+record AssistantQuery(
+        String project, String analysis, String patternId, String text, List<AiGateway.Message> messages, int budget) {
 
     private static final int BUDGET = 4000;
     private static final int BUDGET_MAX = 32_000;
@@ -33,19 +34,22 @@ record AssistantQuery(String project, String analysis, String patternId, String 
         JsonNode given = request.arguments().path("messages");
         List<AiGateway.Message> messages = new ArrayList<>();
         if (request.has("messages") && (!given.isArray() || given.size() > MESSAGES_MAX)) {
-            throw LogCommandRequest.invalid("messages must be an array of at most " + MESSAGES_MAX + "; leave out the oldest");
+            throw LogCommandRequest.invalid(
+                    "messages must be an array of at most " + MESSAGES_MAX + "; leave out the oldest");
         }
         for (JsonNode each : given) {
             String role = each.path("role").asText();
             if (!List.of("user", "assistant").contains(role)
                     || !each.path("content").isTextual()) {
-                throw LogCommandRequest.invalid("a message has a role, which is user or assistant, and a string as its content");
+                throw LogCommandRequest.invalid(
+                        "a message has a role, which is user or assistant, and a string as its content");
             }
-            messages.add(
-                    new AiGateway.Message(role.equals("user"), each.path("content").textValue()));
+            messages.add(new AiGateway.Message(
+                    role.equals("user"), each.path("content").textValue()));
         }
         if (messages.stream().mapToLong(each -> each.text().length()).sum() > CHAT_CHARS_MAX) {
-            throw LogCommandRequest.invalid("messages have at most " + CHAT_CHARS_MAX + " characters; leave out the oldest");
+            throw LogCommandRequest.invalid(
+                    "messages have at most " + CHAT_CHARS_MAX + " characters; leave out the oldest");
         }
         if (request.has("message")) {
             messages.add(AiGateway.Message.user(request.text("message")));

@@ -22,7 +22,8 @@ record BuiltInAdvice(List<String> rules, @Nullable String when, String cause, Li
 
     private static List<BuiltInAdvice> read() {
         try {
-            return List.of(new YAMLMapper().readValue(ClasspathResources.text(BuiltInAdvice.class, "advice.yaml"), BuiltInAdvice[].class));
+            return List.of(new YAMLMapper()
+                    .readValue(ClasspathResources.text(BuiltInAdvice.class, "advice.yaml"), BuiltInAdvice[].class));
         } catch (IOException damaged) {
             throw new UncheckedIOException(damaged);
         }

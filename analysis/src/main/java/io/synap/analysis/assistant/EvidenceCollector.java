@@ -6,20 +6,20 @@ import io.synap.analysis.classify.PatternClassification;
 import io.synap.analysis.classify.PatternClassifier;
 import io.synap.analysis.context.AnalysisPromptContext;
 import io.synap.analysis.knowledge.KnowledgeSuggester;
-import io.synap.analysis.meaning.SemanticPatternSearch;
 import io.synap.analysis.meaning.MessageTerms;
+import io.synap.analysis.meaning.SemanticPatternSearch;
 import io.synap.analysis.parse.CharScanner;
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogEntryLevel;
-import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.parse.LogStreamParser;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.pattern.StoredPatternReader;
 import io.synap.analysis.redaction.InvisibleCharacterFilter;
-import io.synap.analysis.report.CompletedAnalysis;
 import io.synap.analysis.report.AnalysisComparisonInput;
 import io.synap.analysis.report.AnalysisReport;
 import io.synap.analysis.report.AnalysisReport.TopPattern;
+import io.synap.analysis.report.CompletedAnalysis;
 import io.synap.analysis.store.LogProjectStore;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -82,7 +82,8 @@ final class EvidenceCollector {
     private final AnalysisPromptContext context;
     private final PatternClassifier classifier;
 
-    EvidenceCollector(LogProjectStore store, SemanticPatternSearch meaning, KnowledgeSuggester knowledge, AssistantQuery query) {
+    EvidenceCollector(
+            LogProjectStore store, SemanticPatternSearch meaning, KnowledgeSuggester knowledge, AssistantQuery query) {
         this.store = store;
         this.meaning = meaning;
         this.knowledge = knowledge;
@@ -102,7 +103,8 @@ final class EvidenceCollector {
         return query.messages().reversed().stream()
                 .filter(AiGateway.Message::fromUser)
                 .limit(QUESTIONS_MAX)
-                .flatMap(each -> fitting(CharScanner.cut(InvisibleCharacterFilter.of(each.text()), SEARCH_CHARS_MAX)).stream())
+                .flatMap(each ->
+                        fitting(CharScanner.cut(InvisibleCharacterFilter.of(each.text()), SEARCH_CHARS_MAX)).stream())
                 .findFirst()
                 .orElseGet(() -> overview(AssistantEvidence.Choice.ASKED));
     }
@@ -130,13 +132,16 @@ final class EvidenceCollector {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
         if (wording.size() == 0 && FREQUENT.matcher(question).find()) {
-            return Optional.of(ordered(Comparator.comparingLong(each -> -each.count()), AssistantEvidence.Choice.MOST_FREQUENT));
+            return Optional.of(
+                    ordered(Comparator.comparingLong(each -> -each.count()), AssistantEvidence.Choice.MOST_FREQUENT));
         }
         if (wording.size() == 0 && BEGINNING.matcher(question).find()) {
-            return Optional.of(ordered(Comparator.comparingLong(TopPattern::firstMs), AssistantEvidence.Choice.EARLIEST));
+            return Optional.of(
+                    ordered(Comparator.comparingLong(TopPattern::firstMs), AssistantEvidence.Choice.EARLIEST));
         }
         boolean isLoose = !patterns.isEmpty() && patterns.stream().noneMatch(each -> hasMost(wording, each));
-        AssistantEvidence found = about(patterns, question, isLoose ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
+        AssistantEvidence found =
+                about(patterns, question, isLoose ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
         if (Stream.of(found.focus(), found.anomalies(), found.correlations(), found.bottlenecks())
                 .allMatch(List::isEmpty)) {
             boolean asks = wording.size() > 0
@@ -155,7 +160,8 @@ final class EvidenceCollector {
 
     private List<TopPattern> search(String subject, MessageTerms wording, String question) {
         List<SemanticPatternSearch.Match> matches = context.analysis()
-                .map(analysis -> meaning.among(query.project(), summaries(analysis), subject, SemanticPatternSearch.LIMIT_MAX))
+                .map(analysis ->
+                        meaning.among(query.project(), summaries(analysis), subject, SemanticPatternSearch.LIMIT_MAX))
                 .orElseGet(() -> meaning.find(query.project(), subject, SemanticPatternSearch.LIMIT_MAX))
                 .matches();
         double least = matches.isEmpty()
@@ -183,7 +189,8 @@ final class EvidenceCollector {
     private List<PatternSummary> summaries(CompletedAnalysis analysis) {
         return Stream.concat(
                         analysis.report().patterns().stream()
-                                .map(each -> summary(each.patternId(), each.template(), each.count(), LogEntryLevel.UNKNOWN)),
+                                .map(each -> summary(
+                                        each.patternId(), each.template(), each.count(), LogEntryLevel.UNKNOWN)),
                         analysis.inventory(store).patterns().stream()
                                 .map(each -> summary(each.id(), each.template(), each.count(), LogEntryLevel.UNKNOWN)))
                 .distinct()
@@ -217,7 +224,8 @@ final class EvidenceCollector {
      *
      * @param question can ask for further findings; null asks for all kinds
      */
-    private AssistantEvidence about(List<TopPattern> patterns, @Nullable String question, AssistantEvidence.Choice choice) {
+    private AssistantEvidence about(
+            List<TopPattern> patterns, @Nullable String question, AssistantEvidence.Choice choice) {
         List<String> ids =
                 patterns.stream().map(TopPattern::patternId).collect(Collectors.toCollection(ArrayList::new));
         Predicate<Pattern> asks =
@@ -244,7 +252,8 @@ final class EvidenceCollector {
     }
 
     private AssistantEvidence.Item withKnowledge(TopPattern pattern) {
-        String text = CharScanner.cut(pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
+        String text =
+                CharScanner.cut(pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
         return new AssistantEvidence.Item(
                 pattern,
                 text.isBlank()
@@ -266,14 +275,17 @@ final class EvidenceCollector {
     }
 
     private TopPattern stored(String id) {
-        return AnalysisPromptContext.classified(new StoredPatternReader(store.rooms(query.project())).sampled(id), classifier);
+        return AnalysisPromptContext.classified(
+                new StoredPatternReader(store.rooms(query.project())).sampled(id), classifier);
     }
 
     /** The analysis has kept only its template, its count and its category. */
     private TopPattern rare(AnalysisComparisonInput.Item item) {
-        LogEntryLevel level = item.category().equals(ErrorCategory.NONE.text()) ? LogEntryLevel.DEBUG : LogEntryLevel.WARN;
+        LogEntryLevel level =
+                item.category().equals(ErrorCategory.NONE.text()) ? LogEntryLevel.DEBUG : LogEntryLevel.WARN;
         PatternClassification found = classifier.classify(item.template(), level.text(), "");
-        return AnalysisPromptContext.classified(summary(item.id(), item.template(), item.count(), LogEntryLevel.UNKNOWN), "", found);
+        return AnalysisPromptContext.classified(
+                summary(item.id(), item.template(), item.count(), LogEntryLevel.UNKNOWN), "", found);
     }
 
     private TopPattern pasted() {

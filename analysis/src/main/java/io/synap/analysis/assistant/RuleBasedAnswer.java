@@ -5,11 +5,11 @@ import io.synap.analysis.classify.ErrorCategory;
 import io.synap.analysis.correlation.Correlation;
 import io.synap.analysis.knowledge.KnowledgeSuggester;
 import io.synap.analysis.parse.LogEntryLevel;
-import io.synap.analysis.portion.LlmTokenEstimator;
 import io.synap.analysis.redaction.TextRedactor;
-import io.synap.analysis.report.CompletedAnalysis;
 import io.synap.analysis.report.AnalysisReport;
 import io.synap.analysis.report.AnalysisReport.TopPattern;
+import io.synap.analysis.report.CompletedAnalysis;
+import io.synap.analysis.tokenbudget.LlmTokenEstimator;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -94,7 +94,10 @@ final class RuleBasedAnswer {
                         pattern.patternId().isEmpty()
                                 ? "An entry"
                                 : records(pattern.count()) + " of the pattern " + pattern.patternId())
-                .append(pattern.level().equals(LogEntryLevel.UNKNOWN.text()) ? "" : " with the level " + pattern.level())
+                .append(
+                        pattern.level().equals(LogEntryLevel.UNKNOWN.text())
+                                ? ""
+                                : " with the level " + pattern.level())
                 .append(pattern.lastMs() == 0 ? "" : during(pattern.firstMs(), pattern.lastMs()))
                 .append(
                         isProblem
@@ -183,7 +186,8 @@ final class RuleBasedAnswer {
                 "Taking the most time",
                 evidence.bottlenecks(),
                 each -> line(each.template()) + ": median "
-                        + AnomalyTextFormat.duration(each.p50Ms()) + ", p95 " + AnomalyTextFormat.duration(each.p95Ms()) + " in "
+                        + AnomalyTextFormat.duration(each.p50Ms()) + ", p95 " + AnomalyTextFormat.duration(each.p95Ms())
+                        + " in "
                         + records(each.count())
                         + "; trend " + each.trend().direction() + ".");
     }

@@ -1,7 +1,7 @@
 package io.synap.analysis.benchmark;
 
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -26,7 +26,8 @@ final class BenchmarkRunner {
     static final int RUNS_MAX = 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(BenchmarkRunner.class);
-    private static final MetadataStore.Kind<BenchmarkRun> KIND = new MetadataStore.Kind<>("benchmark", BenchmarkRun.class);
+    private static final MetadataStore.Kind<BenchmarkRun> KIND =
+            new MetadataStore.Kind<>("benchmark", BenchmarkRun.class);
 
     private static final class ActiveRun {
         final String id;

@@ -2,14 +2,14 @@ package io.synap.analysis.benchmark;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.LogCommand.Trait;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -39,7 +39,8 @@ public final class BuiltInBenchmarkCommands {
             .with(Trait.ADMINISTERS)
             .at("GET", PATH)
             .answers("benchmarks:array");
-    private static final LogCommand GET = LogCommand.of("benchmark.get", ProjectPermission.READ, "Shows a run of the benchmark.")
+    private static final LogCommand GET = LogCommand.of(
+                    "benchmark.get", ProjectPermission.READ, "Shows a run of the benchmark.")
             .with(Trait.ADMINISTERS)
             .at("GET", PATH + "/{id}")
             .takes("id:string")
@@ -73,7 +74,9 @@ public final class BuiltInBenchmarkCommands {
                 LIST,
                         _ -> LogCommandReply.of(Map.of(
                                 "benchmarks",
-                                runner.runs().stream().map(BuiltInBenchmarkCommands::shown).toList())),
+                                runner.runs().stream()
+                                        .map(BuiltInBenchmarkCommands::shown)
+                                        .toList())),
                 GET, request -> LogCommandReply.of(shown(find(request.text("id")))),
                 REPORT, request -> BenchmarkHtmlReport.of(find(request.text("id"))),
                 CANCEL, this::cancel);
@@ -117,7 +120,8 @@ public final class BuiltInBenchmarkCommands {
         JsonNode given = request.arguments().get("families");
         List<String> names = given.valueStream().map(JsonNode::asText).toList();
         if (!given.isArray() || names.isEmpty() || !BenchmarkWorkload.FAMILIES.containsAll(names)) {
-            throw LogCommandRequest.invalid("'families' must be a list of some of " + String.join(", ", BenchmarkWorkload.FAMILIES));
+            throw LogCommandRequest.invalid(
+                    "'families' must be a list of some of " + String.join(", ", BenchmarkWorkload.FAMILIES));
         }
         return BenchmarkWorkload.FAMILIES.stream().filter(names::contains).toList();
     }

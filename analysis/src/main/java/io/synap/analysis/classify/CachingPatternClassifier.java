@@ -3,8 +3,8 @@ package io.synap.analysis.classify;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.pattern.SampledPattern;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +87,8 @@ public final class CachingPatternClassifier {
         ClassificationRuleStore.Content content = new ClassificationRuleStore(store, project).read();
         PatternClassifier classifier = PatternClassifier.of(content);
         // The time tells the project from an earlier one with its id.
-        long version = ClassificationCache.hash(store.catalogue().project(project).createdMillis(), project + content);
+        long version =
+                ClassificationCache.hash(store.catalogue().project(project).createdMillis(), project + content);
         return pattern -> new Classified(pattern, classifier, version);
     }
 }

@@ -2,21 +2,21 @@ package io.synap.analysis.classify;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.parse.LogStreamParser;
 import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.parse.LogStreamParser;
 import io.synap.analysis.pattern.PatternMiner;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.pattern.SampledPattern;
 import io.synap.analysis.pattern.StoredPatternReader;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -46,7 +46,8 @@ public final class ClassificationCommands {
     private static final String RULES = "rules:array text:string";
     private static final String CLASS = "category:string severity:string confidence:any evidence:array";
 
-    private static final ListQuerySchema<ClassificationCorrection> CORRECTIONS = ListQuerySchema.of("pattern_id", ClassificationCorrection::patternId)
+    private static final ListQuerySchema<ClassificationCorrection> CORRECTIONS = ListQuerySchema.of(
+                    "pattern_id", ClassificationCorrection::patternId)
             .text("template", ClassificationCorrection::template)
             .text(
                     "category",
@@ -59,7 +60,9 @@ public final class ClassificationCommands {
             .orderedBy("corrected_ms", true);
 
     private static final LogCommand GET_RULES = LogCommand.of(
-                    "logs.get_rules", ProjectPermission.READ, "Shows the rules that classify the patterns of a project.")
+                    "logs.get_rules",
+                    ProjectPermission.READ,
+                    "Shows the rules that classify the patterns of a project.")
             .at("GET", CLASSES + "/rules")
             .takes("project:string built_in?:boolean")
             .answers(RULES);
@@ -99,10 +102,12 @@ public final class ClassificationCommands {
             .at("DELETE", CORRECTION)
             .takes("project:string id:string")
             .answers("deleted:boolean");
-    private static final LogCommand LIST = CORRECTIONS.declare(
-            LogCommand.of("logs.list_corrections", ProjectPermission.READ, "Lists the corrections of a project, the latest first.")
-                    .at("GET", CLASSES + "/corrections")
-                    .takes("project:string"));
+    private static final LogCommand LIST = CORRECTIONS.declare(LogCommand.of(
+                    "logs.list_corrections",
+                    ProjectPermission.READ,
+                    "Lists the corrections of a project, the latest first.")
+            .at("GET", CLASSES + "/corrections")
+            .takes("project:string"));
 
     public static final List<LogCommand> COMMANDS =
             List.of(GET_RULES, SET_RULES, GET_FILE, SET_FILE, TRY, CORRECT, UNDO, LIST);
@@ -119,7 +124,8 @@ public final class ClassificationCommands {
                 SET_RULES,
                         request -> setRules(
                                 request,
-                                sentRules(request).orElseThrow(() -> LogCommandRequest.invalid("rules or text is missing"))),
+                                sentRules(request)
+                                        .orElseThrow(() -> LogCommandRequest.invalid("rules or text is missing"))),
                 GET_FILE,
                         request -> new LogCommandReply.Bytes(
                                 200,
@@ -206,10 +212,11 @@ public final class ClassificationCommands {
             throw LogCommandRequest.invalid("level must be one of " + String.join(", ", PatternSummary.LEVELS));
         }
         ClassificationRuleStore.Content stored = room(request).read();
-        PatternClassifier classifier =
-                PatternClassifier.of(new ClassificationRuleStore.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
-        String template =
-                new PatternMiner(Long.MAX_VALUE, _ -> {}).add(entry.message(), 0).template();
+        PatternClassifier classifier = PatternClassifier.of(
+                new ClassificationRuleStore.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
+        String template = new PatternMiner(Long.MAX_VALUE, _ -> {})
+                .add(entry.message(), 0)
+                .template();
         ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(classifier.classify(template, level, entry.body()));
         return LogCommandReply.of(json.put("template", template).put("level", level));
     }
@@ -259,12 +266,14 @@ public final class ClassificationCommands {
     private static <T> @Nullable T choice(
             LogCommandRequest request, String name, String choices, Function<String, Optional<T>> parser) {
         return request.has(name)
-                ? parser.apply(request.text(name)).orElseThrow(() -> LogCommandRequest.invalid(name + " must be " + choices))
+                ? parser.apply(request.text(name))
+                        .orElseThrow(() -> LogCommandRequest.invalid(name + " must be " + choices))
                 : null;
     }
 
     private SampledPattern pattern(LogCommandRequest request) {
-        return new StoredPatternReader(store.rooms(request.project())).sampled(StoredPatternReader.checkId(request.text("id")));
+        return new StoredPatternReader(store.rooms(request.project()))
+                .sampled(StoredPatternReader.checkId(request.text("id")));
     }
 
     private LogCommandReply undo(LogCommandRequest request) {

@@ -59,7 +59,8 @@ final class ClassificationRuleSet {
         }
         Map<String, ClassificationRule> all = new LinkedHashMap<>();
         Stream.concat(own.stream(), BUILT_IN.rules.stream()).forEach(each -> all.putIfAbsent(each.id(), each));
-        return new ClassificationRuleSet(all.values().stream().filter(ClassificationRule::enabled).toList());
+        return new ClassificationRuleSet(
+                all.values().stream().filter(ClassificationRule::enabled).toList());
     }
 
     List<ClassificationRule> rules() {

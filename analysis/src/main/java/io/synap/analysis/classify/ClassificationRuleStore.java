@@ -1,8 +1,8 @@
 package io.synap.analysis.classify;
 
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
@@ -52,7 +52,8 @@ final class ClassificationRuleStore {
             if (event.type().orElse("").equals(RULES)) {
                 rules = SnakeCaseJson.read(event.value(), StoredRules.class).text();
             } else if (event.type().orElse("").equals(CORRECTION)) {
-                corrections.put(event.key().orElseThrow(), SnakeCaseJson.read(event.value(), ClassificationCorrection.class));
+                corrections.put(
+                        event.key().orElseThrow(), SnakeCaseJson.read(event.value(), ClassificationCorrection.class));
             }
         }
         return new Content(rules, List.copyOf(corrections.values()));
@@ -77,7 +78,8 @@ final class ClassificationRuleStore {
     private void put(String type, String key, Object value) {
         durable.getOrCreate(project.classes(), RoomSettings.unchanged().compactByKey(true));
         durable.publish(
-                project.classes(), NewEvent.of(SnakeCaseJson.write(value)).type(type).key(key));
+                project.classes(),
+                NewEvent.of(SnakeCaseJson.write(value)).type(type).key(key));
     }
 
     /** Removes the corrections that were made for these ids, and returns how many there were. */

@@ -25,7 +25,8 @@ record LogEntryExcerpt(NormalizedWords words, double share) {
     private static final Pattern FRAME = Pattern.compile("\\s+(at |File \"|\\.\\.\\. |/)");
 
     static List<LogEntryExcerpt> of(String template, String example) {
-        List<LogEntryExcerpt> all = new ArrayList<>(List.of(new LogEntryExcerpt(new NormalizedWords(template), TEMPLATE)));
+        List<LogEntryExcerpt> all =
+                new ArrayList<>(List.of(new LogEntryExcerpt(new NormalizedWords(template), TEMPLATE)));
         List<String> lines = example.substring(0, Math.min(example.length(), EXAMPLE_CHARS_MAX))
                 .lines()
                 .toList();

@@ -9,8 +9,10 @@ import org.jspecify.annotations.Nullable;
  * @param confidence from 0 to 1: the share of the evidence that is for the category. It is no probability
  * @param evidence that for the category first, the strongest first
  */
-public record PatternClassification(ErrorCategory category, ErrorSeverity severity, double confidence, List<Evidence> evidence) {
-    static final PatternClassification NO_ERROR = new PatternClassification(ErrorCategory.NONE, ErrorSeverity.NONE, 0, List.of());
+public record PatternClassification(
+        ErrorCategory category, ErrorSeverity severity, double confidence, List<Evidence> evidence) {
+    static final PatternClassification NO_ERROR =
+            new PatternClassification(ErrorCategory.NONE, ErrorSeverity.NONE, 0, List.of());
 
     /**
      * One reason for a category, a severity or both.

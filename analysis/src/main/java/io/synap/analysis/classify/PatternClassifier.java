@@ -114,7 +114,8 @@ public final class PatternClassifier {
 
     private static boolean reportsFailure(ClassificationRuleSet.Match match, LogEntryLevel level) {
         ClassificationRule rule = match.rule();
-        boolean namesCause = rule.category() != null && rule.weight() >= CAUSE_WEIGHT && match.share() > LogEntryExcerpt.HEADER;
+        boolean namesCause =
+                rule.category() != null && rule.weight() >= CAUSE_WEIGHT && match.share() > LogEntryExcerpt.HEADER;
         return level == LogEntryLevel.UNKNOWN
                 ? namesCause || (rule.failure() && match.share() >= LogEntryExcerpt.TEMPLATE)
                 : namesCause && level == LogEntryLevel.INFO;
@@ -137,7 +138,8 @@ public final class PatternClassifier {
     private static Evidence evidence(ClassificationRuleSet.Match match, LogEntryLevel level) {
         ClassificationRule rule = match.rule();
         // The program knows better than a general rule that it cannot go on.
-        boolean isOverruled = level == LogEntryLevel.FATAL && ClassificationRuleSet.BUILT_IN.rules().contains(rule);
+        boolean isOverruled = level == LogEntryLevel.FATAL
+                && ClassificationRuleSet.BUILT_IN.rules().contains(rule);
         double weight = rule.category() == null && rule.severity() == null ? 0 : match.weight();
         return new Evidence(
                 rule.id(),
@@ -147,7 +149,8 @@ public final class PatternClassifier {
                 rounded(weight));
     }
 
-    private static PatternClassification decide(List<Evidence> evidence, LogEntryLevel level, @Nullable ErrorCategory corrected) {
+    private static PatternClassification decide(
+            List<Evidence> evidence, LogEntryLevel level, @Nullable ErrorCategory corrected) {
         evidence.sort(Comparator.comparingDouble(Evidence::weight).reversed());
         Map<ErrorCategory, Double> scores = scores(evidence);
         ErrorCategory category = corrected != null

@@ -84,8 +84,8 @@ final class RuleFileParser {
             return new Composer(new ParserImpl(new StreamReader(yaml), options), new Resolver(), options)
                     .getSingleNode();
         } catch (MarkedYAMLException malformed) {
-            throw LogCommandRequest.invalid("line " + (malformed.getProblemMark().getLine() + 1) + ": malformed YAML: "
-                    + malformed.getProblem());
+            throw LogCommandRequest.invalid("line "
+                    + (malformed.getProblemMark().getLine() + 1) + ": malformed YAML: " + malformed.getProblem());
         } catch (YAMLException malformed) {
             throw LogCommandRequest.invalid("malformed YAML: " + malformed.getMessage());
         }
@@ -100,8 +100,10 @@ final class RuleFileParser {
                                 "1 to 64 letters, digits and ._-",
                                 text -> Optional.of(text).filter(LogProjectStore::isId))
                         .orElseThrow(() -> wrong(node, "the rule has no id")),
-                value(members, "category", ErrorCategory.CHOICES, ErrorCategory::of).orElse(null),
-                value(members, "severity", ErrorSeverity.CHOICES, ErrorSeverity::ofError).orElse(null),
+                value(members, "category", ErrorCategory.CHOICES, ErrorCategory::of)
+                        .orElse(null),
+                value(members, "severity", ErrorSeverity.CHOICES, ErrorSeverity::ofError)
+                        .orElse(null),
                 value(members, "weight", "an integer from 1 to " + WEIGHT_MAX, RuleFileParser::weight)
                         .orElse(WEIGHT_DEFAULT),
                 value(members, "failure", "true or false", RuleFileParser::flag).orElse(false),

@@ -163,7 +163,8 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
                     ? OffsetDateTime.parse(text.replace(' ', '+')).toInstant().toEpochMilli()
                     : Long.parseLong(text);
         } catch (NumberFormatException | DateTimeParseException | ArithmeticException other) {
-            throw LogCommandRequest.invalid(name + " must be milliseconds since 1970, or a time such as 2026-01-31T12:00:00Z");
+            throw LogCommandRequest.invalid(
+                    name + " must be milliseconds since 1970, or a time such as 2026-01-31T12:00:00Z");
         }
     }
 

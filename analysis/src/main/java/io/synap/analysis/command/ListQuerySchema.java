@@ -104,12 +104,14 @@ public final class ListQuerySchema<T> {
 
     /** A number that is not negative. */
     public ListQuerySchema<T> decimal(String name, Function<T, Double> reader) {
-        return with(new FilterableField<>(name, FilterableField.Type.DECIMAL, List.of(), reader.andThen(Double::doubleToLongBits)));
+        return with(new FilterableField<>(
+                name, FilterableField.Type.DECIMAL, List.of(), reader.andThen(Double::doubleToLongBits)));
     }
 
     /** A number from 0 to 1 with up to three decimals. */
     public ListQuerySchema<T> share(String name, Function<T, Double> reader) {
-        return with(new FilterableField<>(name, FilterableField.Type.ATTRIBUTE, List.of(), reader.andThen(String::valueOf)));
+        return with(new FilterableField<>(
+                name, FilterableField.Type.ATTRIBUTE, List.of(), reader.andThen(String::valueOf)));
     }
 
     /** Milliseconds since 1970, or 0 for none. A filter can also have a time of ISO 8601. */
@@ -119,7 +121,8 @@ public final class ListQuerySchema<T> {
     }
 
     public ListQuerySchema<T> flag(String name, Predicate<T> reader) {
-        return with(new FilterableField<T>(name, FilterableField.Type.FLAG, List.of(), row -> reader.test(row) ? 1L : 0L));
+        return with(
+                new FilterableField<T>(name, FilterableField.Type.FLAG, List.of(), row -> reader.test(row) ? 1L : 0L));
     }
 
     /** Filters can also name {@code attributes.NAME}. The reader gives an empty text if the row does not have it. */
@@ -129,7 +132,8 @@ public final class ListQuerySchema<T> {
 
     /** Each keyword of {@code search} must be in one of these fields. */
     public ListQuerySchema<T> searching(String... names) {
-        return new ListQuerySchema<>(id, fields, Stream.of(names).map(this::field).toList(), order, attributes);
+        return new ListQuerySchema<>(
+                id, fields, Stream.of(names).map(this::field).toList(), order, attributes);
     }
 
     /** The order of a request that names none. */
@@ -221,7 +225,8 @@ public final class ListQuerySchema<T> {
         BiFunction<T, String, String> reader = attributes;
         if (reader != null && name.startsWith(ATTRIBUTES)) {
             String attribute = name.substring(ATTRIBUTES.length());
-            return new FilterableField<T>(name, FilterableField.Type.ATTRIBUTE, List.of(), row -> reader.apply(row, attribute));
+            return new FilterableField<T>(
+                    name, FilterableField.Type.ATTRIBUTE, List.of(), row -> reader.apply(row, attribute));
         }
         FilterableField<T> field = fields.get(name);
         if (field == null) {
@@ -288,7 +293,8 @@ public final class ListQuerySchema<T> {
      * @param total null if it is not known
      * @param cursor null on the last page
      */
-    public static LogCommandReply.Value page(LogCommandRequest request, List<?> data, @Nullable Long total, @Nullable String cursor) {
+    public static LogCommandReply.Value page(
+            LogCommandRequest request, List<?> data, @Nullable Long total, @Nullable String cursor) {
         ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
         ArrayNode array = json.putArray("data");
         data.forEach(row -> array.add(row instanceof JsonNode tree ? tree : SnakeCaseJson.MAPPER.valueToTree(row)));

@@ -16,7 +16,8 @@ import java.util.Map;
  * @param body as it was sent, possibly compressed; empty for {@link LogCommand.Body#ARGUMENTS}. For
  *     {@link LogCommand.Body#BYTES}, {@code readAllBytes} makes no copy
  */
-public record LogCommandRequest(ObjectNode arguments, Map<String, String> headers, InputStream body, Caller caller, Heap heap) {
+public record LogCommandRequest(
+        ObjectNode arguments, Map<String, String> headers, InputStream body, Caller caller, Heap heap) {
     /** The client of a request, with its permissions. Thread-safe. */
     public interface Caller {
         boolean may(ProjectPermission right, String project);

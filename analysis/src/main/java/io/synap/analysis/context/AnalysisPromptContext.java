@@ -8,15 +8,15 @@ import io.synap.analysis.classify.PatternClassifier;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.pattern.SampledPattern;
 import io.synap.analysis.pattern.StoredPatternReader;
-import io.synap.analysis.portion.TokenBudget;
-import io.synap.analysis.portion.DetailTier;
 import io.synap.analysis.redaction.TextRedactor;
-import io.synap.analysis.report.CompletedAnalysis;
 import io.synap.analysis.report.AnalysisReport;
-import io.synap.analysis.store.ProjectCheckpoint;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.report.CompletedAnalysis;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.ProjectCheckpoint;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.tokenbudget.DetailTier;
+import io.synap.analysis.tokenbudget.TokenBudget;
 import io.synap.protocol.error.SynapException;
 import java.util.Comparator;
 import java.util.List;
@@ -49,7 +49,8 @@ public final class AnalysisPromptContext {
             "pattern_id severity category count template", "first@first_ms last@last_ms example", "level confidence");
     private static final TieredProjection PATTERN =
             new TieredProjection("pattern_id count template", "level", "first@first_ms last@last_ms example");
-    private static final TieredProjection FURTHER = new TieredProjection("pattern_id=id count category template", "", "");
+    private static final TieredProjection FURTHER =
+            new TieredProjection("pattern_id=id count category template", "", "");
     private static final TieredProjection ANOMALY = new TieredProjection(
             "kind from@from_ms pattern_id source template",
             "to@to_ms explanation",
@@ -60,7 +61,8 @@ public final class AnalysisPromptContext {
             "total_ms p99_ms change_points");
     private static final TieredProjection STEP = new TieredProjection("from@start_ms count errors", "", "");
 
-    private static final Comparator<AnalysisReport.TopPattern> WORST_FIRST = Comparator.comparing(AnalysisReport.TopPattern::severity)
+    private static final Comparator<AnalysisReport.TopPattern> WORST_FIRST = Comparator.comparing(
+                    AnalysisReport.TopPattern::severity)
             .thenComparingLong(AnalysisReport.TopPattern::count)
             .reversed();
 
@@ -103,8 +105,8 @@ public final class AnalysisPromptContext {
      */
     public ObjectNode within(int budget, TextRedactor redaction) {
         DetailTier tier = budget < 2 * DetailTier.MINIMAL.tokensMax() ? DetailTier.MINIMAL : DetailTier.STANDARD;
-        ObjectNode json =
-                TokenBudget.of(evidence(tier, redaction), tier, budget, "", null).json();
+        ObjectNode json = TokenBudget.of(evidence(tier, redaction), tier, budget, "", null)
+                .json();
         ObjectNode data = json.withObjectProperty("data");
         return json.has("omitted") ? data.set("omitted", json.get("omitted")) : data;
     }
@@ -127,8 +129,9 @@ public final class AnalysisPromptContext {
         json.set("bottlenecks", BOTTLENECK.ofAll(report.bottlenecks(), tier, redaction));
         json.set("other_patterns", PATTERN.ofAll(others(report.patterns()), tier, redaction));
         if (tier == DetailTier.FULL) {
-            Set<String> shown =
-                    report.patterns().stream().map(AnalysisReport.TopPattern::patternId).collect(Collectors.toSet());
+            Set<String> shown = report.patterns().stream()
+                    .map(AnalysisReport.TopPattern::patternId)
+                    .collect(Collectors.toSet());
             List<?> further = analysis.inventory(store).patterns().stream()
                     .filter(each -> !shown.contains(each.id()))
                     .toList();
@@ -219,7 +222,8 @@ public final class AnalysisPromptContext {
         return classified(pattern.summary(), pattern.example().get(), classifier.classify(pattern));
     }
 
-    public static AnalysisReport.TopPattern classified(PatternSummary summary, String example, PatternClassification found) {
+    public static AnalysisReport.TopPattern classified(
+            PatternSummary summary, String example, PatternClassification found) {
         return new AnalysisReport.TopPattern(
                 summary.id(),
                 summary.template(),

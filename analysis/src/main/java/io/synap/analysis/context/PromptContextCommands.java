@@ -1,16 +1,16 @@
 package io.synap.analysis.context;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.portion.TokenBudget;
-import io.synap.analysis.portion.DetailTier;
 import io.synap.analysis.redaction.TextRedactor;
 import io.synap.analysis.report.CompletedAnalysis;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.tokenbudget.DetailTier;
+import io.synap.analysis.tokenbudget.TokenBudget;
 import java.util.List;
 import java.util.Map;
 
@@ -20,7 +20,9 @@ public final class PromptContextCommands {
     private static final int ORIGIN_TOKENS = 40;
 
     private static final LogCommand GET = LogCommand.of(
-                    "logs.context", ProjectPermission.READ, "Shows an analysis for a language model, within a budget of tokens.")
+                    "logs.context",
+                    ProjectPermission.READ,
+                    "Shows an analysis for a language model, within a budget of tokens.")
             .at("GET", LogCommand.PROJECT + "/mcp/context")
             .takes("project:string analysis?:string tier?:string cursor?:string")
             .answers(TokenBudget.FIELDS);
@@ -42,7 +44,8 @@ public final class PromptContextCommands {
         String cursor = request.has("cursor") ? request.text("cursor") : null;
         // A cursor keeps to its analysis when a later one is completed.
         String ofCursor = cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));
-        AnalysisPromptContext context = AnalysisPromptContext.of(store, request.project(), request.text("analysis", ofCursor));
+        AnalysisPromptContext context =
+                AnalysisPromptContext.of(store, request.project(), request.text("analysis", ofCursor));
         String id = context.analysis().map(CompletedAnalysis::id).orElse("");
         ObjectNode evidence = context.evidence(tier, TextRedactor.of(store));
         if (id.isEmpty()) {
@@ -58,7 +61,7 @@ public final class PromptContextCommands {
         String path = ConsoleLinks.path(request.project(), id.isEmpty() ? "patterns" : "analyses", "analysis", id);
         String link = request.link(store.settings().links(), path);
         int budget = tier.tokensMax() - (link.equals(path) ? ORIGIN_TOKENS : 0);
-        return LogCommandReply.of(
-                TokenBudget.of(evidence.put("link", link), tier, budget, id, cursor).json());
+        return LogCommandReply.of(TokenBudget.of(evidence.put("link", link), tier, budget, id, cursor)
+                .json());
     }
 }

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.parse.CharScanner;
-import io.synap.analysis.portion.DetailTier;
 import io.synap.analysis.redaction.TextRedactor;
 import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.tokenbudget.DetailTier;
 import java.time.Instant;
 import java.util.Set;
 
@@ -38,7 +38,8 @@ public record TieredProjection(String minimal, String standard, String full) {
         redaction.learn(row.path("body").asText());
         redaction.learn(row.path("attributes").toString());
         ObjectNode shown = SnakeCaseJson.MAPPER.createObjectNode();
-        String fields = minimal + " " + (tier == DetailTier.MINIMAL ? "" : standard) + " " + (tier == DetailTier.FULL ? full : "");
+        String fields = minimal + " " + (tier == DetailTier.MINIMAL ? "" : standard) + " "
+                + (tier == DetailTier.FULL ? full : "");
         for (String field : fields.strip().split(" +", -1)) {
             String[] parts = field.split("[=@]", -1);
             String path = parts[parts.length - 1];
@@ -66,8 +67,8 @@ public record TieredProjection(String minimal, String standard, String full) {
     /** @param rows records or JSON objects */
     public ArrayNode ofAll(Iterable<?> rows, DetailTier tier, TextRedactor redaction) {
         ArrayNode shown = SnakeCaseJson.MAPPER.createArrayNode();
-        rows.forEach(row ->
-                shown.add(of(row instanceof JsonNode json ? json : SnakeCaseJson.MAPPER.valueToTree(row), tier, redaction)));
+        rows.forEach(row -> shown.add(
+                of(row instanceof JsonNode json ? json : SnakeCaseJson.MAPPER.valueToTree(row), tier, redaction)));
         return shown;
     }
 }

@@ -9,8 +9,10 @@ import org.jspecify.annotations.Nullable;
  * @param method {@code reference}, {@code shared_ids}, {@code cross_correlation} or {@code none}
  * @param matches how many ids or events support it
  */
-record ClockSkew(@Nullable Long offsetMs, @Nullable Long uncertaintyMs, String method, int matches, String explanation) {
-    static final ClockSkew REFERENCE = new ClockSkew(0L, 0L, "reference", 0, "The other clocks are compared with this one.");
+record ClockSkew(
+        @Nullable Long offsetMs, @Nullable Long uncertaintyMs, String method, int matches, String explanation) {
+    static final ClockSkew REFERENCE =
+            new ClockSkew(0L, 0L, "reference", 0, "The other clocks are compared with this one.");
     static final ClockSkew NONE =
             new ClockSkew(null, null, "none", 0, "It shares too few ids and events with the other sources.");
 

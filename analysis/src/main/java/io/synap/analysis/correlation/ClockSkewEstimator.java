@@ -1,8 +1,8 @@
 package io.synap.analysis.correlation;
 
 import io.synap.analysis.parse.LogEntryLevel;
-import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.records.FilteredRecordScan.Progress;
+import io.synap.analysis.records.LogRecordQuery.Found;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

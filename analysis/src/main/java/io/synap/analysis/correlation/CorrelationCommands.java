@@ -1,17 +1,17 @@
 package io.synap.analysis.correlation;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.anomaly.FullScanRunner;
 import io.synap.analysis.anomaly.AnomalySensitivity;
-import io.synap.analysis.command.LogCommandHandler;
+import io.synap.analysis.anomaly.FullScanRunner;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.correlation.CorrelationDetector.By;
 import io.synap.analysis.pattern.PatternLookup;
-import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.records.FilteredRecordScan;
 import io.synap.analysis.records.FilteredRecordScan.Progress;
+import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.upload.UploadedFileMetadata;
 import java.time.Duration;
@@ -37,11 +37,11 @@ public final class CorrelationCommands {
             .at("POST", LogCommand.PROJECT + "/correlations")
             .takes(TAKES)
             .answers(ANSWERS));
-    private static final LogCommand FIND_ERRORS = FullScanRunner.declare(
-            LogCommand.of("logs.find_error_correlations", ProjectPermission.READ, "Finds what comes before and after errors.")
-                    .at("GET", LogCommand.PROJECT + "/error-correlations")
-                    .takes(TAKES)
-                    .answers(ANSWERS));
+    private static final LogCommand FIND_ERRORS = FullScanRunner.declare(LogCommand.of(
+                    "logs.find_error_correlations", ProjectPermission.READ, "Finds what comes before and after errors.")
+            .at("GET", LogCommand.PROJECT + "/error-correlations")
+            .takes(TAKES)
+            .answers(ANSWERS));
     private static final LogCommand MULTI_LOG = FullScanRunner.declare(LogCommand.of(
                     "logs.multi_log",
                     ProjectPermission.READ,
@@ -71,7 +71,8 @@ public final class CorrelationCommands {
     /** The project of the request and its further ones. The right is checked first, so that it hides whether one exists. */
     private List<String> projects(LogCommandRequest request) {
         List<String> further = FullScanRunner.texts(request, "projects", PROJECTS_MAX);
-        further.forEach(each -> request.caller().require(ProjectPermission.READ, LogProjectStore.checkId("project", each)));
+        further.forEach(
+                each -> request.caller().require(ProjectPermission.READ, LogProjectStore.checkId("project", each)));
         return Stream.concat(Stream.of(request.project()), further.stream())
                 .distinct()
                 .map(each -> store.catalogue().project(each).id())
@@ -83,7 +84,8 @@ public final class CorrelationCommands {
     }
 
     /** Each project gets an equal share of the time that is left. Returns whether all records were read. */
-    private boolean read(LogCommandRequest request, Duration time, Consumer<PatternLookup> start, Consumer<Found> reader) {
+    private boolean read(
+            LogCommandRequest request, Duration time, Consumer<PatternLookup> start, Consumer<Found> reader) {
         List<String> projects = projects(request);
         long startNanos = System.nanoTime();
         boolean hasReadAll = true;

@@ -6,8 +6,8 @@ import io.synap.analysis.correlation.Correlation.Party;
 import io.synap.analysis.parse.LogEntryLevel;
 import io.synap.analysis.pattern.PatternLookup;
 import io.synap.analysis.pattern.PatternSummary;
-import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.records.FilteredRecordScan.Progress;
+import io.synap.analysis.records.LogRecordQuery.Found;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -35,12 +35,20 @@ public final class CorrelationDetector {
      * @param limit the most pairs in the result
      */
     public record Options(
-            By by, long lagMillis, int supportMin, AnomalySensitivity sensitivity, boolean errors, boolean across, int limit) {
+            By by,
+            long lagMillis,
+            int supportMin,
+            AnomalySensitivity sensitivity,
+            boolean errors,
+            boolean across,
+            int limit) {
         /** Pairs of patterns. */
-        public static final Options DEFAULT = new Options(By.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, false, false, 100);
+        public static final Options DEFAULT =
+                new Options(By.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, false, false, 100);
 
         /** Pairs with a pattern of errors. */
-        public static final Options ERRORS = new Options(By.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, true, false, 100);
+        public static final Options ERRORS =
+                new Options(By.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, true, false, 100);
     }
 
     /**
@@ -192,9 +200,14 @@ public final class CorrelationDetector {
     }
 
     private void compare(
-            List<Tally> all, long lagMillis, PairCorrelationTester pairs, Map<Set<Key>, Correlation> best, Progress progress) {
-        List<OccurrenceTimeline> tracks =
-                all.stream().map(each -> new OccurrenceTimeline(each.moments, lagMillis)).toList();
+            List<Tally> all,
+            long lagMillis,
+            PairCorrelationTester pairs,
+            Map<Set<Key>, Correlation> best,
+            Progress progress) {
+        List<OccurrenceTimeline> tracks = all.stream()
+                .map(each -> new OccurrenceTimeline(each.moments, lagMillis))
+                .toList();
         for (int i = 0; i < all.size(); i++) {
             for (int j = 0; j < all.size(); j++) {
                 if (!progress.goesOn(1)) {

@@ -1,7 +1,7 @@
 package io.synap.analysis.correlation;
 
-import io.synap.analysis.anomaly.RobustStatistics;
 import io.synap.analysis.anomaly.AnomalyTextFormat;
+import io.synap.analysis.anomaly.RobustStatistics;
 import java.util.Arrays;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -67,13 +67,16 @@ final class EventSkewEstimator {
     /** Ascending. If there are too many, only some times of the base are used. */
     private static long[] differences(long[] base, long[] own, long reach) {
         long all = Arrays.stream(base)
-                .map(each -> TimestampBuffer.indexFrom(own, each + reach) - TimestampBuffer.indexFrom(own, each - reach))
+                .map(each ->
+                        TimestampBuffer.indexFrom(own, each + reach) - TimestampBuffer.indexFrom(own, each - reach))
                 .sum();
         long[] used = TimestampBuffer.sample(
                 base, 0, (int) Math.min(base.length, (long) base.length * DIFFERENCES_MAX / Math.max(1, all)));
         LongStream differences = Arrays.stream(used)
                 .flatMap(each -> Arrays.stream(
-                                own, TimestampBuffer.indexFrom(own, each - reach), TimestampBuffer.indexFrom(own, each + reach))
+                                own,
+                                TimestampBuffer.indexFrom(own, each - reach),
+                                TimestampBuffer.indexFrom(own, each + reach))
                         .map(other -> other - each));
         long[] sorted = differences.limit(2L * DIFFERENCES_MAX).toArray();
         Arrays.sort(sorted);
@@ -96,8 +99,9 @@ final class EventSkewEstimator {
             if (count >= MATCHES_MIN && count > 1.2 * background && Math.abs(middle) <= skewMillisMax && !isNear) {
                 // The background is an estimate too.
                 double mean = (count + SURROUNDINGS * background) / (SURROUNDINGS + 1);
-                double score =
-                        (RobustStatistics.surprise(count, mean) + SURROUNDINGS * RobustStatistics.surprise(background, mean)) / logOdds;
+                double score = (RobustStatistics.surprise(count, mean)
+                                + SURROUNDINGS * RobustStatistics.surprise(background, mean))
+                        / logOdds;
                 best = score > best.score() ? new Peak(middle, width, count, background, score) : best;
             }
         }

@@ -130,7 +130,11 @@ final class MultiSourceTimeline {
         lane.all[bucket]++;
         lane.errors[bucket] += level.compareTo(LogEntryLevel.ERROR) >= 0 ? 1 : 0;
         candidates.merge(
-                new Key(lane.clock.origin, record.patternId(), level, level.compareTo(LogEntryLevel.WARN) >= 0 ? bucket : -1),
+                new Key(
+                        lane.clock.origin,
+                        record.patternId(),
+                        level,
+                        level.compareTo(LogEntryLevel.WARN) >= 0 ? bucket : -1),
                 new Entry(
                         millis,
                         record.timeMillis(),

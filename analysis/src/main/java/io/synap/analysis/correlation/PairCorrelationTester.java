@@ -1,7 +1,7 @@
 package io.synap.analysis.correlation;
 
-import io.synap.analysis.anomaly.RobustStatistics;
 import io.synap.analysis.anomaly.AnomalyTextFormat;
+import io.synap.analysis.anomaly.RobustStatistics;
 import io.synap.analysis.correlation.Correlation.Party;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -74,8 +74,10 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                 followed[followed.length - 1],
                 followed.length + " of " + onsets.length
                         + " episodes of the first were followed by the second within "
-                        + AnomalyTextFormat.duration((double) other.lagMillis) + ", typically after " + AnomalyTextFormat.duration((double) lag)
-                        + "; the rate of the second around those times would give " + AnomalyTextFormat.number(expected) + ".");
+                        + AnomalyTextFormat.duration((double) other.lagMillis) + ", typically after "
+                        + AnomalyTextFormat.duration((double) lag)
+                        + "; the rate of the second around those times would give " + AnomalyTextFormat.number(expected)
+                        + ".");
     }
 
     /** A sample rules out most pairs. */
@@ -114,6 +116,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
     private static double evidence(int hits, double expected, int trials) {
         return hits <= expected
                 ? 0
-                : RobustStatistics.surprise(hits, expected) + RobustStatistics.surprise(trials - hits, trials - expected);
+                : RobustStatistics.surprise(hits, expected)
+                        + RobustStatistics.surprise(trials - hits, trials - expected);
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.analysis.correlation;
 
-import io.synap.analysis.anomaly.RobustStatistics;
 import io.synap.analysis.anomaly.AnomalyTextFormat;
+import io.synap.analysis.anomaly.RobustStatistics;
 import io.synap.analysis.parse.ParsedLogEntry;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,14 +93,16 @@ final class TraceIdSkewEstimator {
         }
         double[] all = offsets.stream().mapToDouble(each -> each).toArray();
         double offset = RobustStatistics.median(all);
-        double slack = RobustStatistics.median(slacks.stream().mapToDouble(each -> each).toArray());
+        double slack = RobustStatistics.median(
+                slacks.stream().mapToDouble(each -> each).toArray());
         long uncertainty = (long) Math.ceil(Math.max(slack, 2 * RobustStatistics.spread(all, offset))) + stepMillis;
         return new ClockSkew(
                 Math.round(offset),
                 uncertainty,
                 "shared_ids",
                 all.length,
-                "The median difference between the times of " + all.length + " shared ids is " + AnomalyTextFormat.duration(offset)
+                "The median difference between the times of " + all.length + " shared ids is "
+                        + AnomalyTextFormat.duration(offset)
                         + (slack > 0 ? "." : "; this includes the time that a request takes from one to the other."));
     }
 }

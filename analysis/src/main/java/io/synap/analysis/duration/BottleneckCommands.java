@@ -2,13 +2,13 @@ package io.synap.analysis.duration;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.anomaly.FullScanRunner;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.records.FilteredRecordScan;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,11 +17,13 @@ import java.util.Map;
 public final class BottleneckCommands {
     private static final int LIMIT_DEFAULT = 20;
 
-    private static final LogCommand FIND = FilteredRecordScan.declare(
-            LogCommand.of("logs.bottlenecks", ProjectPermission.READ, "Shows the durations in records, the greatest total first.")
-                    .at("GET", LogCommand.PROJECT + "/bottlenecks")
-                    .takes("project:string limit?:integer")
-                    .answers("bottlenecks:array series:integer omitted_durations:integer timed_out:boolean"));
+    private static final LogCommand FIND = FilteredRecordScan.declare(LogCommand.of(
+                    "logs.bottlenecks",
+                    ProjectPermission.READ,
+                    "Shows the durations in records, the greatest total first.")
+            .at("GET", LogCommand.PROJECT + "/bottlenecks")
+            .takes("project:string limit?:integer")
+            .answers("bottlenecks:array series:integer omitted_durations:integer timed_out:boolean"));
 
     public static final List<LogCommand> COMMANDS = List.of(FIND);
 
@@ -42,6 +44,8 @@ public final class BottleneckCommands {
         FilteredRecordScan selection = new FilteredRecordScan(store, request.project(), request.arguments());
         BottleneckDetector bottlenecks = new BottleneckDetector(selection.patterns());
         boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, FilteredRecordScan.Progress.within(time));
-        return SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(bottlenecks.result(limit)).put("timed_out", !isComplete);
+        return SnakeCaseJson.MAPPER
+                .<ObjectNode>valueToTree(bottlenecks.result(limit))
+                .put("timed_out", !isComplete);
     }
 }

@@ -1,10 +1,10 @@
 package io.synap.analysis.export;
 
+import static io.synap.analysis.export.HtmlBuilder.text;
 import static io.synap.analysis.export.ReportValueFormat.capital;
 import static io.synap.analysis.export.ReportValueFormat.count;
 import static io.synap.analysis.export.ReportValueFormat.duration;
 import static io.synap.analysis.export.ReportValueFormat.percent;
-import static io.synap.analysis.export.HtmlBuilder.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.classify.ErrorSeverity;
@@ -163,7 +163,8 @@ final class AnalysisHtmlReport {
 
     private void brief() {
         html.add("<section class=\"whole\"><h2>In brief</h2><dl class=\"about\">");
-        AnalysisReport.Step worst = Collections.max(report.timeline(), Comparator.comparingLong(AnalysisReport.Step::errors));
+        AnalysisReport.Step worst =
+                Collections.max(report.timeline(), Comparator.comparingLong(AnalysisReport.Step::errors));
         fact(
                 "Errors",
                 worst.errors() == 0

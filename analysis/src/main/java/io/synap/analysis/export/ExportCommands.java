@@ -1,8 +1,8 @@
 package io.synap.analysis.export;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
@@ -93,7 +93,8 @@ public final class ExportCommands {
                 ? "analysis " + analysis.id().substring(analysis.project().length() + 1)
                 : analysis.name();
         if (format == ExportFormat.HTML || (format == ExportFormat.JSON && !request.has("table"))) {
-            return download.of(name, out -> exports.write(analysis, format, new ReportExporter.Options(redacts, false), out));
+            return download.of(
+                    name, out -> exports.write(analysis, format, new ReportExporter.Options(redacts, false), out));
         }
         ExportTable table = table(request, analysis);
         if (table != ExportTable.RECORDS) {
@@ -122,17 +123,22 @@ public final class ExportCommands {
     private static ExportTable table(LogCommandRequest request, CompletedAnalysis analysis) {
         String name = request.text("table", analysis.room().isEmpty() ? "records" : "patterns");
         if (name.equals("records") && !analysis.room().isEmpty()) {
-            throw LogCommandRequest.invalid("an analysis of a room keeps no records; read the room, or choose another table");
+            throw LogCommandRequest.invalid(
+                    "an analysis of a room keeps no records; read the room, or choose another table");
         }
         return Stream.of(ExportTable.values())
                 .filter(each -> each.text().equals(name))
                 .findFirst()
                 .orElseThrow(() -> LogCommandRequest.invalid("table must be one of "
                         + String.join(
-                                ", ", Stream.of(ExportTable.values()).map(ExportTable::text).toList())));
+                                ", ",
+                                Stream.of(ExportTable.values())
+                                        .map(ExportTable::text)
+                                        .toList())));
     }
 
-    private long write(LogCommandRequest request, ExportRecordReader records, ExportDownload.Sink rows) throws IOException {
+    private long write(LogCommandRequest request, ExportRecordReader records, ExportDownload.Sink rows)
+            throws IOException {
         SourceNameLookup names = new SourceNameLookup(store.catalogue(), request.project());
         long count = records.forEach(record -> rows.add(new ExportRow.OfRecord(record, names)), () -> {
             request.caller().require(ProjectPermission.READ, request.project());

@@ -55,7 +55,8 @@ final class ExportDownload {
 
     /** @param missing records that belong to the table and are no longer stored */
     LogCommandReply ofTable(ExportTable table, String name, long missing, Content content) {
-        List<ExportTable.Column> columns = request.has("columns") ? table.columns(request.text("columns")) : table.columns();
+        List<ExportTable.Column> columns =
+                request.has("columns") ? table.columns(request.text("columns")) : table.columns();
         CsvRowWriter.Dialect dialect = dialect();
         boolean redacts = request.flag("redact");
         UnaryOperator<JsonNode> redacted =
@@ -66,8 +67,9 @@ final class ExportDownload {
             headers.put("X-Records-Missing", Long.toString(missing));
         }
         return of(missing > 0 ? "partial " + name : name, out -> {
-            ExportRowWriter rows =
-                    format == ExportFormat.CSV ? new CsvRowWriter(out, columns, dialect) : new JsonRowWriter(out, format == ExportFormat.JSON);
+            ExportRowWriter rows = format == ExportFormat.CSV
+                    ? new CsvRowWriter(out, columns, dialect)
+                    : new JsonRowWriter(out, format == ExportFormat.JSON);
             try {
                 content.writeTo(row -> {
                     rows.add(redacts ? ExportRow.of(redacted.apply(row.json())) : row);

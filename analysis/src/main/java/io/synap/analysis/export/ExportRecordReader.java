@@ -40,7 +40,8 @@ final class ExportRecordReader {
     /** How many an analysis has read; later ones are not its records. */
     private final long countMax;
 
-    private ExportRecordReader(LogProjectStore store, String project, ObjectNode filters, long receivedMillisMax, long countMax) {
+    private ExportRecordReader(
+            LogProjectStore store, String project, ObjectNode filters, long receivedMillisMax, long countMax) {
         this.store = store;
         this.receivedMillisMax = receivedMillisMax;
         this.countMax = countMax;
@@ -71,7 +72,8 @@ final class ExportRecordReader {
         RoomInfo room = rooms.rooms().info(rooms.records());
         // A room of records starts with a mark, which is removed at once.
         if (room.entriesAdded() <= room.length() + 1
-                && UploadedFileMetadata.deletedIds(store.catalogue(), rooms.project()).isEmpty()) {
+                && UploadedFileMetadata.deletedIds(store.catalogue(), rooms.project())
+                        .isEmpty()) {
             return OptionalLong.of(0);
         }
         long found = forEach(_ -> {}, goesOn);

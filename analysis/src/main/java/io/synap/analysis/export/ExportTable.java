@@ -79,6 +79,8 @@ enum ExportTable {
                 .orElseThrow(() -> LogCommandRequest.invalid("'" + name + "' is no column of " + text() + "; use "
                         + String.join(
                                 ", ", columns().stream().map(Column::header).toList())
-                        + (this == RECORDS ? ", another field of records or " + ListQuerySchema.ATTRIBUTES + "NAME" : "")));
+                        + (this == RECORDS
+                                ? ", another field of records or " + ListQuerySchema.ATTRIBUTES + "NAME"
+                                : "")));
     }
 }

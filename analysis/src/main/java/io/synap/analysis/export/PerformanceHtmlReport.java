@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 
 /** Renders the performance monitor's report as a self-contained HTML page without scripts. Confined to one thread. */
 public final class PerformanceHtmlReport {
-    private static final String STYLE =
-            ClasspathResources.text(AnalysisHtmlReport.class, "report.css") + ClasspathResources.text(AnalysisHtmlReport.class, "performance.css");
+    private static final String STYLE = ClasspathResources.text(AnalysisHtmlReport.class, "report.css")
+            + ClasspathResources.text(AnalysisHtmlReport.class, "performance.css");
 
     /** The Content-Security-Policy of the page. */
     public static final String POLICY = "default-src 'none'; style-src " + Sha256.source(STYLE)

@@ -8,11 +8,11 @@ import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.knowledge.KnowledgeSuggester;
 import io.synap.analysis.records.FilteredRecordScan;
 import io.synap.analysis.redaction.TextRedactor;
-import io.synap.analysis.report.CompletedAnalysis;
 import io.synap.analysis.report.AnalysisReport;
-import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.report.CompletedAnalysis;
 import io.synap.analysis.store.LogProjectDefinition;
+import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -53,7 +53,8 @@ public final class ReportExporter {
      * @param format HTML or JSON
      * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND, INVALID_ARGUMENT; before it writes
      */
-    public void write(String project, String id, ExportFormat format, Options options, OutputStream out) throws IOException {
+    public void write(String project, String id, ExportFormat format, Options options, OutputStream out)
+            throws IOException {
         write(CompletedAnalysis.read(store, project, id), format, options, out);
     }
 
@@ -68,7 +69,10 @@ public final class ReportExporter {
         out.write(
                 switch (format) {
                     case HTML ->
-                        new AnalysisHtmlReport(document, analysis.report(), project(analysis).timeZone())
+                        new AnalysisHtmlReport(
+                                        document,
+                                        analysis.report(),
+                                        project(analysis).timeZone())
                                 .html()
                                 .getBytes(StandardCharsets.UTF_8);
                     case JSON -> SnakeCaseJson.write(document);
@@ -93,8 +97,10 @@ public final class ReportExporter {
 
     private static Stream<JsonNode> counts(String field, Map<String, Long> counts) {
         return counts.entrySet().stream()
-                .map(each ->
-                        SnakeCaseJson.MAPPER.createObjectNode().put(field, each.getKey()).put("count", each.getValue()));
+                .map(each -> SnakeCaseJson.MAPPER
+                        .createObjectNode()
+                        .put(field, each.getKey())
+                        .put("count", each.getValue()));
     }
 
     /** All that the analysis has kept; only those of its result have all fields. */

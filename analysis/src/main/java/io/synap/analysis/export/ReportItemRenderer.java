@@ -1,10 +1,10 @@
 package io.synap.analysis.export;
 
+import static io.synap.analysis.export.HtmlBuilder.text;
 import static io.synap.analysis.export.ReportValueFormat.capital;
 import static io.synap.analysis.export.ReportValueFormat.count;
 import static io.synap.analysis.export.ReportValueFormat.duration;
 import static io.synap.analysis.export.ReportValueFormat.percent;
-import static io.synap.analysis.export.HtmlBuilder.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.parse.LogEntryLevel;

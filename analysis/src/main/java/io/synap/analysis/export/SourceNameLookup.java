@@ -1,8 +1,8 @@
 package io.synap.analysis.export;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogSourceDefinition;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.upload.UploadedFileMetadata;
 import java.util.HashMap;
 import java.util.Map;

@@ -48,7 +48,8 @@ final class SvgCharts {
     }
 
     /** @param steps at least one */
-    static void timeline(HtmlBuilder html, List<Step> steps, List<AnomalyFinding> anomalies, ReportValueFormat figures) {
+    static void timeline(
+            HtmlBuilder html, List<Step> steps, List<AnomalyFinding> anomalies, ReportValueFormat figures) {
         List<Step> slots = slots(steps);
         Step busiest = steps.stream().max(Comparator.comparingLong(Step::count)).orElseThrow();
         long scale = scale(busiest.count());
@@ -136,7 +137,8 @@ final class SvgCharts {
         }
     }
 
-    private static void labels(HtmlBuilder html, List<Step> slots, double left, double width, ReportValueFormat figures) {
+    private static void labels(
+            HtmlBuilder html, List<Step> slots, double left, double width, ReportValueFormat figures) {
         long step = slots.getFirst().widthMs();
         int labels = slots.size() >= LABELS ? LABELS : Math.min(2, slots.size());
         for (int i = 0; i < labels; i++) {

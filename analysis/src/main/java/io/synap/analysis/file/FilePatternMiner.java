@@ -1,9 +1,9 @@
 package io.synap.analysis.file;
 
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogLineReader;
-import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.parse.LogStreamParser;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.pattern.PatternMiner;
 import java.io.IOException;
 import java.io.InputStream;

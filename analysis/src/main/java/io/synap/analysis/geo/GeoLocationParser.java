@@ -59,7 +59,8 @@ public final class GeoLocationParser {
     private GeoLocationParser() {}
 
     /** {@link GeoLocation#NONE} without a country. Other parts are left out if they are invalid. */
-    public static GeoLocation of(String country, String region, String city, String lat, String lon, GeoLocation.Source source) {
+    public static GeoLocation of(
+            String country, String region, String city, String lat, String lon, GeoLocation.Source source) {
         String code = country.strip().toUpperCase(Locale.ROOT);
         if (!COUNTRY.matcher(code).matches() || UNKNOWN.contains(code)) {
             return GeoLocation.NONE;

@@ -115,7 +115,9 @@ public final class GeoLocator {
             boolean isCovered =
                     address instanceof Inet4Address || reader.getMetadata().ipVersion() == 6;
             Map<?, ?> found = isCovered ? reader.get(address, Map.class) : null;
-            return found == null ? GeoLocation.NONE : GeoLocationParser.ofJson(SnakeCaseJson.MAPPER.valueToTree(found), GeoLocation.Source.IP);
+            return found == null
+                    ? GeoLocation.NONE
+                    : GeoLocationParser.ofJson(SnakeCaseJson.MAPPER.valueToTree(found), GeoLocation.Source.IP);
         } catch (IOException | RuntimeException failed) {
             LOG.debug("an address is invalid, or its entry in monitor.geo_file is damaged", failed);
             return GeoLocation.NONE;

@@ -63,7 +63,8 @@ record IndexCheckpoint(long epoch, long first, long next, long holes, List<Mark>
     /** Without the last mark, and the events since the one before it. */
     IndexCheckpoint back() {
         List<Mark> kept = List.copyOf(marks.subList(0, marks.size() - 1));
-        return new IndexCheckpoint(epoch, first, kept.isEmpty() ? 0 : kept.getLast().offset() + 1, holes, kept);
+        return new IndexCheckpoint(
+                epoch, first, kept.isEmpty() ? 0 : kept.getLast().offset() + 1, holes, kept);
     }
 
     IndexCheckpoint withRange(long otherFirst, long otherNext) {

@@ -21,7 +21,8 @@ final class IndexRefreshCoordinator {
      *
      * @param isFar whether a view lacks too much to wait for
      */
-    synchronized IndexView view(String project, Predicate<IndexView> isCurrent, Predicate<IndexView> isFar, Duration wait) {
+    synchronized IndexView view(
+            String project, Predicate<IndexView> isCurrent, Predicate<IndexView> isFar, Duration wait) {
         long start = System.nanoTime();
         // The indexer takes the request when it starts a turn, and one turn may not be enough.
         while (!isCurrent.test(view)) {

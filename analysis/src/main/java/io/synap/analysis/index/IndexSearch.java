@@ -86,7 +86,12 @@ public final class IndexSearch implements AutoCloseable {
     /** What a search sees of its project: the range of events, and the files that are deleted softly. */
     record Scope(ProjectRooms rooms, IndexCheckpoint position, Set<String> hidden, IndexLag lag) {}
 
-    IndexSearch(SearchCriteria criteria, IndexRefreshCoordinator refreshCoordinator, IndexView view, Scope scope, long deadlineNanos) {
+    IndexSearch(
+            SearchCriteria criteria,
+            IndexRefreshCoordinator refreshCoordinator,
+            IndexView view,
+            Scope scope,
+            long deadlineNanos) {
         this.criteria = criteria;
         this.refreshCoordinator = refreshCoordinator;
         this.view = view;
@@ -103,7 +108,8 @@ public final class IndexSearch implements AutoCloseable {
         if (reader == null || position.next() <= position.first() || criteria.fromNanos >= criteria.toNanos) {
             return;
         }
-        Term project = new Term(LuceneDocumentBuilder.KEYS, LuceneDocumentBuilder.key(LuceneDocumentBuilder.PROJECT, criteria.project));
+        Term project = new Term(
+                LuceneDocumentBuilder.KEYS, LuceneDocumentBuilder.key(LuceneDocumentBuilder.PROJECT, criteria.project));
         // The newest first, so that a partial count has those.
         for (LeafReaderContext leaf : reader.leaves().reversed()) {
             DocValuesSkipper times = leaf.reader().getDocValuesSkipper(LuceneDocumentBuilder.TIME);
@@ -125,7 +131,8 @@ public final class IndexSearch implements AutoCloseable {
         }
         all = segment.withKey(LuceneDocumentBuilder.PROJECT, criteria.project, all);
         segment.keepRange(LuceneDocumentBuilder.TIME, criteria.fromNanos, criteria.toNanos - 1, all);
-        segment.keepRange(LuceneDocumentBuilder.PLACE, position.first() * LuceneDocumentBuilder.PLACES, Long.MAX_VALUE, all);
+        segment.keepRange(
+                LuceneDocumentBuilder.PLACE, position.first() * LuceneDocumentBuilder.PLACES, Long.MAX_VALUE, all);
         all.andNot(segment.withAnyKey("source", hidden, all));
         return all;
     }
@@ -244,8 +251,8 @@ public final class IndexSearch implements AutoCloseable {
      */
     public void countBy(String field, Function<String, Counter> counters) {
         if (!LuceneDocumentBuilder.isIndexed(field)) {
-            throw LogCommandRequest.invalid("'" + field + "' is no field to group by; use " + String.join(", ", LuceneDocumentBuilder.FIELDS)
-                    + " or " + ListQuerySchema.ATTRIBUTES + "NAME");
+            throw LogCommandRequest.invalid("'" + field + "' is no field to group by; use "
+                    + String.join(", ", LuceneDocumentBuilder.FIELDS) + " or " + ListQuerySchema.ATTRIBUTES + "NAME");
         }
         countBy(field, record -> LogRecordQuery.FIELDS.textOf(field, record), counters);
     }
@@ -262,8 +269,8 @@ public final class IndexSearch implements AutoCloseable {
         guarded(() -> {
             for (Part part : parts) {
                 SegmentSearcher segment = part.segment;
-                FixedBitSet unsure =
-                        SearchPredicate.Value.unindexed(segment, key, part.match().possible());
+                FixedBitSet unsure = SearchPredicate.Value.unindexed(
+                        segment, key, part.match().possible());
                 unsure.or(part.match().unsure());
                 FixedBitSet left = part.match().possible().clone();
                 left.andNot(unsure);

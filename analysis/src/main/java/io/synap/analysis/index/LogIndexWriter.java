@@ -174,7 +174,9 @@ final class LogIndexWriter implements Closeable {
     /** Deletes the documents of the events from one offset to before another. */
     void delete(String project, long from, long to) throws IOException {
         Query places = NumericDocValuesField.newSlowRangeQuery(
-                LuceneDocumentBuilder.PLACE, from * LuceneDocumentBuilder.PLACES, to * LuceneDocumentBuilder.PLACES - 1);
+                LuceneDocumentBuilder.PLACE,
+                from * LuceneDocumentBuilder.PLACES,
+                to * LuceneDocumentBuilder.PLACES - 1);
         writer.deleteDocuments(new BooleanQuery.Builder()
                 .add(new TermQuery(termOf(project)), Occur.FILTER)
                 .add(places, Occur.FILTER)

@@ -310,7 +310,9 @@ final class LogIndexer implements AutoCloseable {
         // The reason reaches all who may search, so only the log has the names of files.
         LOG.warn("the search index cannot be written: {}", failure.toString());
         LOG.debug("the failure of the search index", failure);
-        report(refreshCoordinator.status().with(State.PAUSED, "its files cannot be written; the server's log has the cause"));
+        report(refreshCoordinator
+                .status()
+                .with(State.PAUSED, "its files cannot be written; the server's log has the cause"));
     }
 
     private void closeFiles() throws IOException {

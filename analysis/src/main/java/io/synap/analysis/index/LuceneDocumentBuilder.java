@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.records.LogRecordQuery.Found;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogRecord;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.StreamLabels;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -92,7 +92,8 @@ final class LuceneDocumentBuilder {
 
     static boolean isIndexed(String field) {
         return FIELDS.contains(field)
-                || (field.startsWith(ListQuerySchema.ATTRIBUTES) && !field.equals(ListQuerySchema.ATTRIBUTES + LogRecord.TEMPLATE));
+                || (field.startsWith(ListQuerySchema.ATTRIBUTES)
+                        && !field.equals(ListQuerySchema.ATTRIBUTES + LogRecord.TEMPLATE));
     }
 
     /** Valid until the next call. */

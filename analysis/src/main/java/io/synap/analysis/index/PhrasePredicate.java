@@ -31,8 +31,8 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
 
     /** Excludes records whose body cannot contain this text, in any case. */
     static SearchPredicate hint(String substring) {
-        return new Hint(
-                new All(of(substring, true, true).<List<SearchPredicate>>map(List::of).orElse(List.of())));
+        return new Hint(new All(
+                of(substring, true, true).<List<SearchPredicate>>map(List::of).orElse(List.of())));
     }
 
     @Override

@@ -84,7 +84,8 @@ final class ProjectIndexer {
         // A restore can also bring back events that the retention or a purge has removed.
         long first = IndexCheckpoint.firstOf(room);
         boolean isSameRoom = stored.epoch() == room.epoch()
-                && (first > stored.first() || (first == stored.first() && IndexCheckpoint.holesOf(room) >= stored.holes()));
+                && (first > stored.first()
+                        || (first == stored.first() && IndexCheckpoint.holesOf(room) >= stored.holes()));
         while (isSameRoom
                 && !position.marks().isEmpty()
                 && !has(position.marks().getLast())) {

@@ -6,8 +6,8 @@ import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.records.LogRecordQuery.Found;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -54,7 +54,8 @@ public final class SearchCriteria {
     }
 
     /** Records of a range of milliseconds in which one of these indexed fields has one of its values. */
-    public static SearchCriteria ofAny(String project, long fromMillis, long toMillis, Map<String, Set<String>> values) {
+    public static SearchCriteria ofAny(
+            String project, long fromMillis, long toMillis, Map<String, Set<String>> values) {
         List<SearchPredicate> ways = new ArrayList<>();
         values.forEach((field, wanted) -> ways.add(SearchPredicate.Value.among(field, wanted)));
         return new SearchCriteria(project, nanos(fromMillis, 0), nanos(toMillis, 0), SearchPredicate.any(ways));
@@ -74,7 +75,11 @@ public final class SearchCriteria {
      * @param patternIds a record can also pass by one of these patterns, in place of {@code q}
      */
     public static SearchCriteria of(
-            LogProjectStore store, String project, ObjectNode arguments, boolean byText, Collection<String> patternIds) {
+            LogProjectStore store,
+            String project,
+            ObjectNode arguments,
+            boolean byText,
+            Collection<String> patternIds) {
         SearchFilterCompiler filters = new SearchFilterCompiler(store.rooms(project));
         var _ = LogRecordQuery.filter(arguments);
         long from = Long.MIN_VALUE;
@@ -117,8 +122,8 @@ public final class SearchCriteria {
             Stream.of(arguments.get("search").asText().split("\\s+"))
                     .map(PhrasePredicate::hint)
                     .forEach(all::add);
-            all.add(new SearchPredicate.Unindexed(
-                    LogRecordQuery.filter(SnakeCaseJson.MAPPER.createObjectNode().set("search", arguments.get("search")))));
+            all.add(new SearchPredicate.Unindexed(LogRecordQuery.filter(
+                    SnakeCaseJson.MAPPER.createObjectNode().set("search", arguments.get("search")))));
         }
         return new SearchCriteria(project, from, to, new SearchPredicate.All(all));
     }

@@ -6,8 +6,8 @@ import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.pattern.StoredPatternReader;
 import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.records.LogRecordQuery.Found;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -37,12 +37,14 @@ final class SearchFilterCompiler {
             return new SearchPredicate.Unindexed(filter);
         }
         if (field.equals("level") || !Set.of("eq", "ne", "in").contains(operator)) {
-            return new SearchPredicate.Value(field, LogRecordQuery.FIELDS.filterOfTexts(field, operator, argument), null);
+            return new SearchPredicate.Value(
+                    field, LogRecordQuery.FIELDS.filterOfTexts(field, operator, argument), null);
         }
         List<String> values = argument.isArray()
                 ? argument.valueStream().map(JsonNode::asText).toList()
                 : operator.equals("in") ? List.of(argument.asText().split(",", -1)) : List.of(argument.asText());
-        SearchPredicate among = field.equals(PATTERN) ? ofPatterns(values) : SearchPredicate.Value.among(field, Set.copyOf(values));
+        SearchPredicate among =
+                field.equals(PATTERN) ? ofPatterns(values) : SearchPredicate.Value.among(field, Set.copyOf(values));
         return operator.equals("ne") ? new SearchPredicate.Not(among) : among;
     }
 

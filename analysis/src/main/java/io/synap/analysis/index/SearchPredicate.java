@@ -105,7 +105,10 @@ interface SearchPredicate {
         @Override
         public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
             return new Match(
-                    segment.withValue(LuceneDocumentBuilder.STREAM, stream -> filter.test(LuceneDocumentBuilder.labelsOf(stream)), within),
+                    segment.withValue(
+                            LuceneDocumentBuilder.STREAM,
+                            stream -> filter.test(LuceneDocumentBuilder.labelsOf(stream)),
+                            within),
                     segment.none());
         }
 

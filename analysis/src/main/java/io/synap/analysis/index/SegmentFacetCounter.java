@@ -68,11 +68,13 @@ final class SegmentFacetCounter {
         void flush() throws IOException {
             if (count > 0 && !counter.addAll(blocks.minValue(0), blocks.maxValue(0), count)) {
                 if (numbers == null) {
-                    numbers = new Numbers(segment.numbers(LuceneDocumentBuilder.TIME), segment.numbers(LuceneDocumentBuilder.BYTES));
+                    numbers = new Numbers(
+                            segment.numbers(LuceneDocumentBuilder.TIME), segment.numbers(LuceneDocumentBuilder.BYTES));
                 }
                 for (int i = 0; i < count; i++) {
                     counter.add(
-                            SegmentSearcher.number(numbers.times(), waiting[i]), SegmentSearcher.number(numbers.bytes(), waiting[i]));
+                            SegmentSearcher.number(numbers.times(), waiting[i]),
+                            SegmentSearcher.number(numbers.bytes(), waiting[i]));
                 }
             }
             count = 0;

@@ -52,7 +52,8 @@ final class TimeOrderedHitIterator {
     private final @Nullable SearchHit after;
     private final Queue<Block> blocks;
 
-    TimeOrderedHitIterator(List<IndexSearch.Part> parts, boolean newestFirst, @Nullable SearchHit after) throws IOException {
+    TimeOrderedHitIterator(List<IndexSearch.Part> parts, boolean newestFirst, @Nullable SearchHit after)
+            throws IOException {
         this.order = newestFirst ? SearchHit.ASCENDING.reversed() : SearchHit.ASCENDING;
         this.after = after;
         blocks = new PriorityQueue<>(Comparator.comparing(block -> block.hit, order));
@@ -100,7 +101,9 @@ final class TimeOrderedHitIterator {
         NumericDocValues times = block.part.segment.numbers(LuceneDocumentBuilder.TIME);
         NumericDocValues places = block.part.segment.numbers(LuceneDocumentBuilder.PLACE);
         List<Candidate> all = new ArrayList<>();
-        for (int at = SegmentSearcher.next(possible, block.start); at < block.end; at = SegmentSearcher.next(possible, at + 1)) {
+        for (int at = SegmentSearcher.next(possible, block.start);
+                at < block.end;
+                at = SegmentSearcher.next(possible, at + 1)) {
             SearchHit hit = new SearchHit(SegmentSearcher.number(times, at), SegmentSearcher.number(places, at));
             if (isAhead(hit)) {
                 all.add(new Candidate(hit, at));

@@ -1,14 +1,14 @@
 package io.synap.analysis.ingest;
 
 import io.synap.analysis.parse.CharScanner;
-import io.synap.analysis.parse.MultilineDetector;
 import io.synap.analysis.parse.LogLineReader;
+import io.synap.analysis.parse.MultilineDetector;
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.store.RawLineBatch;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.IngestProblem;
-import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogSourceDefinition;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.RawLineBatch;
 import io.synap.client.room.NewEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -181,8 +181,8 @@ public final class LogIngester {
         if (batches.size() == BATCHES_MAX) {
             throw new SynapException(ErrorCode.BODY_TOO_LARGE, "the request has too many lines; send fewer at a time");
         }
-        batches.add(
-                new RawLineBatch(source, zone, position, last, FILE_PROTOCOLS.contains(protocol), problems, lines).toEvent());
+        batches.add(new RawLineBatch(source, zone, position, last, FILE_PROTOCOLS.contains(protocol), problems, lines)
+                .toEvent());
         pendingBytes += batches.getLast().data().length;
         lines.clear();
         problems.clear();
@@ -210,7 +210,9 @@ public final class LogIngester {
         }
         String text = CharScanner.cut(line.text(), LogLineReader.LINE_BYTES_MAX);
         String stream = CharScanner.cut(line.stream(), STREAM_CHARS_MAX);
-        count(IngestProblem.CUT, text.equals(line.text()) && stream.equals(line.stream()) && kept.equals(attributes) ? 0 : 1);
+        count(
+                IngestProblem.CUT,
+                text.equals(line.text()) && stream.equals(line.stream()) && kept.equals(attributes) ? 0 : 1);
         return new RawLogLine(text, stream, line.timeNanos(), kept, line.whole());
     }
 

@@ -116,8 +116,8 @@ final class CronExpression {
         String text = NICKNAMES.getOrDefault(expression.strip().toLowerCase(Locale.ROOT), expression.strip());
         int count = text.split("[ \\t]+", -1).length;
         if (expression.length() > CHARS_MAX || count < 5 || count > 6) {
-            throw LogCommandRequest.invalid("cron must have five fields, or six with seconds first, in at most " + CHARS_MAX
-                    + " characters; or be one of " + String.join(", ", new TreeSet<>(NICKNAMES.keySet())));
+            throw LogCommandRequest.invalid("cron must have five fields, or six with seconds first, in at most "
+                    + CHARS_MAX + " characters; or be one of " + String.join(", ", new TreeSet<>(NICKNAMES.keySet())));
         }
         String[] fields =
                 ((count == 5 ? "0 " : "") + text).toUpperCase(Locale.ROOT).split("[ \\t]+", -1);

@@ -41,7 +41,8 @@ final class JobDispatcher {
     private final Queues<byte[]> queues;
     private final long heapBytesMax;
     private final AtomicLong heapBytes;
-    private final QueuePollBackoff pollBackoff = new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
+    private final QueuePollBackoff pollBackoff =
+            new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
     private final PollingLoop loop = new PollingLoop("dispatcher", this::dispatch);
 
     // Guarded by this.

@@ -2,9 +2,9 @@ package io.synap.analysis.job;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.notification.WebhookClient;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.Sha256;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.StoredMessage;
@@ -29,7 +29,12 @@ final class JobExecutor {
     private final MaintenanceJobs maintenanceJobs;
     private final WebhookClient webhooks;
 
-    JobExecutor(LogProjectStore store, JobStore jobStore, JobRunHistory runs, MaintenanceJobs maintenanceJobs, WebhookClient webhooks) {
+    JobExecutor(
+            LogProjectStore store,
+            JobStore jobStore,
+            JobRunHistory runs,
+            MaintenanceJobs maintenanceJobs,
+            WebhookClient webhooks) {
         this.store = store;
         this.jobStore = jobStore;
         this.runs = runs;
@@ -89,9 +94,13 @@ final class JobExecutor {
     private void complete(JobStore.Contents contents, JobType type, String id, Object result) {
         long now = store.clock().millis();
         contents.find(JobRun.class, id)
-                .map(run -> run.with(run.state().as(JobRun.COMPLETED, run.state().error(), now)))
+                .map(run ->
+                        run.with(run.state().as(JobRun.COMPLETED, run.state().error(), now)))
                 .ifPresent(run -> runs.save(
-                        contents, type, List.of(run), List.of(new JobStore.Result(id, SnakeCaseJson.MAPPER.valueToTree(result)))));
+                        contents,
+                        type,
+                        List.of(run),
+                        List.of(new JobStore.Result(id, SnakeCaseJson.MAPPER.valueToTree(result)))));
     }
 
     private JobRun begin(JobStore.Contents contents, JobType type, Delivery<byte[]> delivery) {

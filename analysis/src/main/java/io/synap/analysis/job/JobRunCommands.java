@@ -2,18 +2,18 @@ package io.synap.analysis.job;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
+import io.synap.analysis.command.CompletionNotifier;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
-import io.synap.analysis.command.CompletionNotifier;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.notification.AlertMatch;
 import io.synap.analysis.notification.AlertArgumentParser;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.notification.AlertMatch;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.queue.StoredMessage;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
@@ -54,20 +54,23 @@ final class JobRunCommands {
             .searching("id", "type", "last_error")
             .orderedBy("created_ms", true);
 
-    private static final LogCommand RUN = JobTypeCommands.command("jobs.run", ProjectPermission.WRITE, "Publishes a job.")
+    private static final LogCommand RUN = JobTypeCommands.command(
+                    "jobs.run", ProjectPermission.WRITE, "Publishes a job.")
             .at("POST", JobTypeCommands.ONE + "/run")
             .takes("type:string payload?:any key?:string delay_ms?:integer" + CAUSES)
             .answers(JobReplyFilter.optional(SHOWN, WITHOUT_READ))
             .status(202);
     private static final LogCommand REPORT = JobTypeCommands.command(
-                    "jobs.report", ProjectPermission.WRITE, "Stores the progress or the result of a job, and renews its lease.")
+                    "jobs.report",
+                    ProjectPermission.WRITE,
+                    "Stores the progress or the result of a job, and renews its lease.")
             .with(LogCommand.Trait.CONSUMES)
             .at("POST", JobTypeCommands.ONE + "/progress")
             .takes("type:string receipt:string progress?:integer note?:string result?:any")
             .answers(SHOWN);
-    private static final LogCommand LIST = FIELDS.declare(
-            JobTypeCommands.command("jobs.list_runs", ProjectPermission.READ, "Lists the history of jobs, the newest first.")
-                    .at("GET", RUNS));
+    private static final LogCommand LIST = FIELDS.declare(JobTypeCommands.command(
+                    "jobs.list_runs", ProjectPermission.READ, "Lists the history of jobs, the newest first.")
+            .at("GET", RUNS));
     private static final LogCommand GET = JobTypeCommands.command(
                     "jobs.get_run", ProjectPermission.READ, "Shows a job with its result.")
             .at("GET", RUNS + "/{id}")
@@ -110,7 +113,8 @@ final class JobRunCommands {
     }
 
     /** @param schedule empty for none */
-    LogCommandReply start(JobStore.Contents contents, LogCommandRequest request, JobType type, String schedule, JsonNode payload) {
+    LogCommandReply start(
+            JobStore.Contents contents, LogCommandRequest request, JobType type, String schedule, JsonNode payload) {
         MaintenanceJobs.check(type, payload);
         String id = request.has("key") ? type.id() + ":" + key(request) : "job-" + UUID.randomUUID();
         CompletionNotifier.Recipient recipient = request.caller().recipient();
@@ -125,7 +129,8 @@ final class JobRunCommands {
         long due = now + request.integer("delay_ms", 0, 0, DELAY_MAX.toMillis());
         Optional<JobRun> known = contents.find(JobRun.class, id);
         if (known.isPresent()) {
-            return LogCommandReply.of(200, JobReplyFilter.to(request, type.id(), known.get().json(), WITHOUT_READ));
+            return LogCommandReply.of(
+                    200, JobReplyFilter.to(request, type.id(), known.get().json(), WITHOUT_READ));
         }
         var _ = runs.requireCapacity(contents, type);
         runs.publish(contents, type, List.of(PendingJob.of(id, type.id(), payload, cause, now, due)), List.of());
@@ -134,7 +139,8 @@ final class JobRunCommands {
 
     private static String key(LogCommandRequest request) {
         if (!LogProjectStore.isId(request.text("key"))) {
-            throw LogCommandRequest.invalid("key has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
+            throw LogCommandRequest.invalid(
+                    "key has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
         }
         return request.text("key");
     }

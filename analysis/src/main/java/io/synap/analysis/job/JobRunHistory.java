@@ -150,7 +150,8 @@ final class JobRunHistory {
     }
 
     /** Publishes jobs and stores items atomically. */
-    void publish(JobStore.Contents contents, JobType type, List<PendingJob> jobs, List<? extends JobStore.Item> beside) {
+    void publish(
+            JobStore.Contents contents, JobType type, List<PendingJob> jobs, List<? extends JobStore.Item> beside) {
         List<JobStore.Item> items = new ArrayList<>(beside);
         if (contents.find(JobType.class, type.id()).isEmpty()) {
             items.add(type);
@@ -167,8 +168,8 @@ final class JobRunHistory {
                 save(
                         contents,
                         type,
-                        List.of(run.with(
-                                run.state().as(JobRun.CANCELLED, why, store.clock().millis()))),
+                        List.of(run.with(run.state()
+                                .as(JobRun.CANCELLED, why, store.clock().millis()))),
                         List.of());
             } else {
                 published.add(run.with(run.state().ofMessage(Long.parseLong(id.text()))));
@@ -210,7 +211,8 @@ final class JobRunHistory {
         long now = store.clock().millis();
         JobRun.State state = run.state().ofMessage(message.messageId()).attempted(message.deliveriesTotal(), now);
         boolean isChanged = !run.is(status) || state.attempts() != run.state().attempts();
-        boolean hasFailed = status.equals(JobRun.DEAD) || message.deliveryCount() > (status.equals(JobRun.RUNNING) ? 1 : 0);
+        boolean hasFailed =
+                status.equals(JobRun.DEAD) || message.deliveryCount() > (status.equals(JobRun.RUNNING) ? 1 : 0);
         return run.with(state.as(status, isChanged && hasFailed ? error(type, message) : state.error(), now));
     }
 

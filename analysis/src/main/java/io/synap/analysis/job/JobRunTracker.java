@@ -166,7 +166,9 @@ final class JobRunTracker {
                 || counts.purged() > then.purged()
                 || counts.deadLettered() - then.deadLettered() > queue.deadLetters()) {
             return run.with(state.as(
-                    JobRun.UNKNOWN, "its message has left the queue while some were acknowledged and some removed", now));
+                    JobRun.UNKNOWN,
+                    "its message has left the queue while some were acknowledged and some removed",
+                    now));
         }
         long attempts = state.attempts() + Math.max(unseen, run.is(JobRun.RUNNING) ? 0 : 1);
         return run.with(state.attempted(attempts, now).as(JobRun.COMPLETED, state.error(), now));

@@ -6,15 +6,15 @@ import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.notification.AlertArgumentParser;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -60,29 +60,44 @@ final class JobScheduleCommands {
             .takes("id:string type:string cron:string" + SETTINGS)
             .answers(SHOWN)
             .status(201);
-    private static final LogCommand LIST =
-            FIELDS.declare(JobTypeCommands.command("jobs.list_schedules", ProjectPermission.READ, "Lists the schedules of jobs.")
+    private static final LogCommand LIST = FIELDS.declare(
+            JobTypeCommands.command("jobs.list_schedules", ProjectPermission.READ, "Lists the schedules of jobs.")
                     .at("GET", ALL));
     private static final LogCommand GET = ofOne("get", ProjectPermission.READ, "GET", "", "Shows a schedule.");
     private static final LogCommand UPDATE = ofOne(
-                    "update", ProjectPermission.CONFIGURE, "PUT", "", "Changes those settings of a schedule that are given.")
+                    "update",
+                    ProjectPermission.CONFIGURE,
+                    "PUT",
+                    "",
+                    "Changes those settings of a schedule that are given.")
             .takes("id:string cron?:string" + SETTINGS)
             .answers(CHANGED);
     private static final LogCommand DELETE = ofOne(
                     "delete", ProjectPermission.CONFIGURE, "DELETE", "", "Deletes a schedule. Its published jobs stay.")
             .answers("id:string deleted:boolean");
-    private static final LogCommand PAUSE = ofOne("pause", ProjectPermission.CONFIGURE, "POST", "/pause", "Pauses a schedule.")
+    private static final LogCommand PAUSE = ofOne(
+                    "pause", ProjectPermission.CONFIGURE, "POST", "/pause", "Pauses a schedule.")
             .answers(CHANGED);
     private static final LogCommand RESUME = ofOne(
-                    "resume", ProjectPermission.CONFIGURE, "POST", "/resume", "Continues a schedule with its next tick.")
+                    "resume",
+                    ProjectPermission.CONFIGURE,
+                    "POST",
+                    "/resume",
+                    "Continues a schedule with its next tick.")
             .answers(CHANGED);
     private static final LogCommand RUN = ofOne(
-                    "run", ProjectPermission.WRITE, "POST", "/run", "Publishes the job of a schedule now, beside its ticks.")
+                    "run",
+                    ProjectPermission.WRITE,
+                    "POST",
+                    "/run",
+                    "Publishes the job of a schedule now, beside its ticks.")
             .takes("id:string" + JobRunCommands.CAUSES)
             .answers(JobRunCommands.SHOWN)
             .status(202);
     private static final LogCommand TIMES = JobTypeCommands.command(
-                    "jobs.get_times", ProjectPermission.READ, "Calculates the next ticks of a cron expression or a schedule.")
+                    "jobs.get_times",
+                    ProjectPermission.READ,
+                    "Calculates the next ticks of a cron expression or a schedule.")
             .at("GET", JobTypeCommands.JOBS + "/times")
             .takes("schedule?:string cron?:string time_zone?:string from?:any count?:integer")
             .answers("times:array");
@@ -95,7 +110,8 @@ final class JobScheduleCommands {
     private final JobRunCommands runs;
     private final Runnable changed;
 
-    JobScheduleCommands(LogProjectStore store, JobStore jobStore, JobScheduler scheduler, JobRunCommands runs, Runnable changed) {
+    JobScheduleCommands(
+            LogProjectStore store, JobStore jobStore, JobScheduler scheduler, JobRunCommands runs, Runnable changed) {
         this.store = store;
         this.jobStore = jobStore;
         this.scheduler = scheduler;
@@ -114,13 +130,15 @@ final class JobScheduleCommands {
         return Map.of(
                 CREATE, request -> jobStore.with(contents -> create(contents, request)),
                 LIST, this::list,
-                GET, request -> jobStore.with(contents -> LogCommandReply.of(json(named(contents, request, "id", ProjectPermission.READ)))),
+                GET,
+                        request -> jobStore.with(contents ->
+                                LogCommandReply.of(json(named(contents, request, "id", ProjectPermission.READ)))),
                 UPDATE,
                         request -> update(
                                 request, before -> request.has("paused") ? request.flag("paused") : before.paused()),
                 DELETE,
-                        request -> jobStore.with(
-                                contents -> delete(contents, named(contents, request, "id", ProjectPermission.CONFIGURE))),
+                        request -> jobStore.with(contents ->
+                                delete(contents, named(contents, request, "id", ProjectPermission.CONFIGURE))),
                 PAUSE, request -> update(request, _ -> true),
                 RESUME, request -> update(request, _ -> false),
                 RUN, request -> jobStore.with(contents -> run(contents, request)),
@@ -128,7 +146,8 @@ final class JobScheduleCommands {
     }
 
     /** A schedule of a type that the caller may not use at all is not found. */
-    private JobSchedule named(JobStore.Contents contents, LogCommandRequest request, String argument, ProjectPermission right) {
+    private JobSchedule named(
+            JobStore.Contents contents, LogCommandRequest request, String argument, ProjectPermission right) {
         String id = LogProjectStore.checkId("schedule", request.text(argument));
         JobSchedule schedule = scheduler
                 .find(contents, id)
@@ -154,8 +173,8 @@ final class JobScheduleCommands {
                     "a type of job has at most " + OF_TYPE_MAX + " schedules, and a server " + SCHEDULES_MAX);
         }
         scheduler.requireCapacity(contents);
-        JobSchedule blank =
-                JobSchedule.of(id, type.id(), request.text("cron"), store.clock().millis());
+        JobSchedule blank = JobSchedule.of(
+                id, type.id(), request.text("cron"), store.clock().millis());
         return LogCommandReply.of(json(save(contents, blank, request, request.flag("paused"))));
     }
 
@@ -167,7 +186,8 @@ final class JobScheduleCommands {
         });
     }
 
-    private JobSchedule save(JobStore.Contents contents, JobSchedule before, LogCommandRequest request, boolean paused) {
+    private JobSchedule save(
+            JobStore.Contents contents, JobSchedule before, LogCommandRequest request, boolean paused) {
         JobType type = JobTypeRegistry.find(contents, before.type());
         if (!paused || request.has("payload")) {
             // Its ticks publish for the caller.
@@ -221,7 +241,11 @@ final class JobScheduleCommands {
     private LogCommandReply run(JobStore.Contents contents, LogCommandRequest request) {
         JobSchedule schedule = named(contents, request, "id", ProjectPermission.WRITE);
         return runs.start(
-                contents, request, JobTypeRegistry.find(contents, schedule.type()), schedule.id(), schedule.payloadJson());
+                contents,
+                request,
+                JobTypeRegistry.find(contents, schedule.type()),
+                schedule.id(),
+                schedule.payloadJson());
     }
 
     private LogCommandReply list(LogCommandRequest request) {
@@ -277,8 +301,12 @@ final class JobScheduleCommands {
                         .put("paused", schedule.paused())
                         .put("created_ms", schedule.createdMs())
                         .put("next_ms", JobReplyFilter.orNull(next(schedule)))
-                        .put("last_tick_ms", JobReplyFilter.orNull(schedule.position().lastTickMs()))
-                        .put("last_missed_ms", JobReplyFilter.orNull(schedule.position().lastMissedMs()))
+                        .put(
+                                "last_tick_ms",
+                                JobReplyFilter.orNull(schedule.position().lastTickMs()))
+                        .put(
+                                "last_missed_ms",
+                                JobReplyFilter.orNull(schedule.position().lastMissedMs()))
                         .put("last_error", scheduler.error(schedule)))
                 .set("payload", schedule.payloadJson());
     }

@@ -2,8 +2,8 @@ package io.synap.analysis.job;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.command.CompletionNotifier;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -56,8 +56,8 @@ final class JobScheduler {
         return Stream.concat(
                         contents.list(JobSchedule.class).stream(),
                         defaults().stream()
-                                .filter(each ->
-                                        contents.find(JobSchedule.class, each.id()).isEmpty()))
+                                .filter(each -> contents.find(JobSchedule.class, each.id())
+                                        .isEmpty()))
                 .toList();
     }
 
@@ -98,7 +98,8 @@ final class JobScheduler {
 
     private long attempt(String id) {
         try {
-            boolean hasProjects = !store.catalogue().list(MetadataStore.PROJECTS).isEmpty();
+            boolean hasProjects =
+                    !store.catalogue().list(MetadataStore.PROJECTS).isEmpty();
             long next = jobStore.with(contents -> find(contents, id)
                     // The default jobs must not make a server start the analysis that has only looked at it.
                     .filter(schedule -> !schedule.paused() && (hasProjects || !contents.isEmpty()))
@@ -127,7 +128,8 @@ final class JobScheduler {
         JsonNode payload = schedule.payloadJson();
         List<PendingJob> jobs = LongStream.of(ticks)
                 // An earlier schedule with this id has published it, before the clock was set back.
-                .filter(tick -> contents.find(JobRun.class, schedule.runId(tick)).isEmpty())
+                .filter(tick ->
+                        contents.find(JobRun.class, schedule.runId(tick)).isEmpty())
                 .mapToObj(tick -> PendingJob.of(
                         schedule.runId(tick),
                         type.id(),

@@ -1,15 +1,15 @@
 package io.synap.analysis.job;
 
-import io.synap.analysis.command.LogCommandHandler;
-import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.CompletionNotifier;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.notification.OutboundTransport;
 import io.synap.analysis.notification.WebhookClient;
 import io.synap.analysis.source.AllowedHosts;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogProjectDefinition;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -29,8 +29,9 @@ public final class JobService {
     /** It exists from the first use of jobs on. */
     public static final String ROOM = JobStore.ROOM;
 
-    public static final List<String> BUILT_IN_QUEUES =
-            Stream.of(BuiltInJobType.values()).map(each -> JobType.queue(each.name())).toList();
+    public static final List<String> BUILT_IN_QUEUES = Stream.of(BuiltInJobType.values())
+            .map(each -> JobType.queue(each.name()))
+            .toList();
 
     public static final List<LogCommand> COMMANDS = Stream.of(
                     JobTypeCommands.COMMANDS, JobRunCommands.COMMANDS, JobScheduleCommands.COMMANDS)
@@ -46,11 +47,13 @@ public final class JobService {
      * @param foldRequests returns the result of its job
      * @param removeProject removes a project with all it has, if it passes the test
      */
-    public record Parts(Supplier<Object> foldRequests, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
+    public record Parts(
+            Supplier<Object> foldRequests, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
 
     private final LogProjectStore store;
     private final JobStore jobStore;
-    private final QueuePollBackoff pollBackoff = new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
+    private final QueuePollBackoff pollBackoff =
+            new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
     private final JobRunTracker runTracker;
     private final JobDispatcher workers;
     private final PollingLoop watching = new PollingLoop("history", this::watch);
@@ -58,7 +61,8 @@ public final class JobService {
     private final Map<LogCommand, LogCommandHandler> handlers = new HashMap<>();
 
     /** Starts nothing. */
-    public JobService(LogProjectStore store, OutboundTransport outboundTransport, CompletionNotifier reports, Parts parts) {
+    public JobService(
+            LogProjectStore store, OutboundTransport outboundTransport, CompletionNotifier reports, Parts parts) {
         this.store = store;
         jobStore = new JobStore(store.client());
         JobRunHistory runs = new JobRunHistory(store, reports, this::touched);
@@ -68,7 +72,9 @@ public final class JobService {
                 outboundTransport,
                 store.clock());
         workers = new JobDispatcher(
-                store, runs, new JobExecutor(store, jobStore, runs, new MaintenanceJobs(store, jobStore, parts), webhooks));
+                store,
+                runs,
+                new JobExecutor(store, jobStore, runs, new MaintenanceJobs(store, jobStore, parts), webhooks));
         JobScheduler scheduler = new JobScheduler(store, jobStore, runs);
         scheduling = new PollingLoop("scheduler", scheduler::publishDue);
         JobRunCommands runCommands = new JobRunCommands(store, jobStore, runs);
@@ -120,8 +126,8 @@ public final class JobService {
                 continue;
             }
             try {
-                jobStore.use(contents ->
-                        contents.find(JobType.class, each.id()).ifPresent(type -> runTracker.pollQueue(contents, type)));
+                jobStore.use(contents -> contents.find(JobType.class, each.id())
+                        .ifPresent(type -> runTracker.pollQueue(contents, type)));
             } catch (RuntimeException failed) {
                 // One type must not hold up the others.
                 failure = failed;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.QueueStats;

@@ -1,18 +1,18 @@
 package io.synap.analysis.job;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.notification.AlertArgumentParser;
-import io.synap.analysis.notification.WebhookSignature;
 import io.synap.analysis.notification.WebhookClient;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.notification.WebhookSignature;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.queue.QueueStats;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -53,20 +53,24 @@ final class JobTypeCommands {
             .takes("type:string handler:string" + SETTINGS)
             .answers(SHOWN + " secret?:string")
             .status(201);
-    private static final LogCommand LIST =
-            FIELDS.declare(command("jobs.list", ProjectPermission.READ, "Lists the types of jobs with the figures of their queues.")
+    private static final LogCommand LIST = FIELDS.declare(
+            command("jobs.list", ProjectPermission.READ, "Lists the types of jobs with the figures of their queues.")
                     .at("GET", JOBS));
     private static final LogCommand GET = command("jobs.get_type", ProjectPermission.READ, "Shows a type of job.")
             .at("GET", ONE)
             .takes("type:string")
             .answers(SHOWN);
     private static final LogCommand UPDATE = command(
-                    "jobs.update_type", ProjectPermission.CONFIGURE, "Changes those settings of a type of job that are given.")
+                    "jobs.update_type",
+                    ProjectPermission.CONFIGURE,
+                    "Changes those settings of a type of job that are given.")
             .at("PUT", ONE)
             .takes("type:string" + SETTINGS)
             .answers(JobReplyFilter.optional(SHOWN, WITHOUT_READ));
     private static final LogCommand DELETE = command(
-                    "jobs.delete_type", ProjectPermission.CONFIGURE, "Deletes a type of job with its queue and its history.")
+                    "jobs.delete_type",
+                    ProjectPermission.CONFIGURE,
+                    "Deletes a type of job with its queue and its history.")
             .at("DELETE", ONE)
             .takes("type:string")
             .answers("type:string deleted:boolean");
@@ -93,11 +97,13 @@ final class JobTypeCommands {
         return Map.of(
                 CREATE, request -> jobStore.with(contents -> create(contents, request)),
                 LIST, this::list,
-                GET, request -> LogCommandReply.of(json(jobStore.with(contents -> JobTypeRegistry.named(contents, request, ProjectPermission.READ)))),
+                GET,
+                        request -> LogCommandReply.of(json(jobStore.with(
+                                contents -> JobTypeRegistry.named(contents, request, ProjectPermission.READ)))),
                 UPDATE, request -> jobStore.with(contents -> update(contents, request)),
                 DELETE,
-                        request -> jobStore.with(
-                                contents -> delete(contents, JobTypeRegistry.named(contents, request, ProjectPermission.CONFIGURE))));
+                        request -> jobStore.with(contents -> delete(
+                                contents, JobTypeRegistry.named(contents, request, ProjectPermission.CONFIGURE))));
     }
 
     private LogCommandReply create(JobStore.Contents contents, LogCommandRequest request) {
@@ -150,7 +156,8 @@ final class JobTypeCommands {
     private LogCommandReply list(LogCommandRequest request) {
         return FIELDS.answer(
                 request,
-                jobStore.with(JobTypeRegistry::all).stream().filter(type -> request.caller().mayQueue(ProjectPermission.READ, type.queue())),
+                jobStore.with(JobTypeRegistry::all).stream()
+                        .filter(type -> request.caller().mayQueue(ProjectPermission.READ, type.queue())),
                 this::json);
     }
 
@@ -159,7 +166,8 @@ final class JobTypeCommands {
         if (type.handler().equals(JobType.BUILT_IN)) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "a built-in type stays; pause its schedule instead");
         }
-        if (contents.list(JobSchedule.class).stream().anyMatch(each -> each.type().equals(type.id()))) {
+        if (contents.list(JobSchedule.class).stream()
+                .anyMatch(each -> each.type().equals(type.id()))) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "the type has schedules; delete them first");
         }
         ProjectRooms.unless(

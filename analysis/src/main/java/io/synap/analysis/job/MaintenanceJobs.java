@@ -2,10 +2,10 @@ package io.synap.analysis.job;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.command.LogCommandRequest;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogAnalysisCounters;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogProjectDefinition;
+import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.upload.UploadedFileMetadata;
 import io.synap.client.room.RoomInfo;
@@ -82,7 +82,8 @@ final class MaintenanceJobs {
         for (LogProjectDefinition project : store.catalogue().list(MetadataStore.PROJECTS)) {
             if (project.deletedMillis() != 0) {
                 // It is asked again, because it can be restored until the moment of its removal.
-                Predicate<LogProjectDefinition> isDue = present -> isOver(present, present.deletedMillis(), keptMillis, now);
+                Predicate<LogProjectDefinition> isDue =
+                        present -> isOver(present, present.deletedMillis(), keptMillis, now);
                 projects += parts.removeProject().test(project.id(), isDue) ? 1 : 0;
                 continue;
             }

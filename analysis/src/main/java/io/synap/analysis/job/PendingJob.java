@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.CompletionNotifier;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.Sha256;
+import io.synap.analysis.store.SnakeCaseJson;
 
 /**
  * A run that is about to be published, with its message. Immutable.
@@ -18,7 +18,12 @@ record PendingJob(JobRun run, String body, long dueMs) {
     /**
      * Why a job is published. Texts are empty and the tick is 0 if there is none.
      */
-    record Cause(String schedule, long tickMs, String correlationId, String causationId, CompletionNotifier.Recipient recipient) {}
+    record Cause(
+            String schedule,
+            long tickMs,
+            String correlationId,
+            String causationId,
+            CompletionNotifier.Recipient recipient) {}
 
     static PendingJob of(String id, String type, JsonNode payload, Cause cause, long now, long dueMs) {
         String correlation = cause.correlationId().isEmpty() ? id : cause.correlationId();

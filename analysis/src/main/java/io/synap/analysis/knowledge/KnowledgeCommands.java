@@ -2,9 +2,9 @@ package io.synap.analysis.knowledge;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
@@ -32,7 +32,9 @@ public final class KnowledgeCommands {
         KnowledgeEntry of(KnowledgeEntrySummary entrySummary) {
             KnowledgeEntry entry = last.get(entrySummary);
             if (entry == null) {
-                entry = knowledgeStore.read(entrySummary).orElseGet(() -> KnowledgeEntry.blank(entrySummary.project, entrySummary.id, 0));
+                entry = knowledgeStore
+                        .read(entrySummary)
+                        .orElseGet(() -> KnowledgeEntry.blank(entrySummary.project, entrySummary.id, 0));
                 last = Map.of(entrySummary, entry);
             }
             return entry;
@@ -59,7 +61,8 @@ public final class KnowledgeCommands {
             .integer("version", row -> row.card.version)
             .text("updated_by", row -> row.entry().updatedBy())
             .time("created_ms", row -> row.entry().createdMs());
-    private static final ListQuerySchema<KnowledgeEntry> VERSION_FIELDS = ListQuerySchema.<KnowledgeEntry>of("id", entry -> "v" + entry.version())
+    private static final ListQuerySchema<KnowledgeEntry> VERSION_FIELDS = ListQuerySchema.<KnowledgeEntry>of(
+                    "id", entry -> "v" + entry.version())
             .integer("version", KnowledgeEntry::version)
             .text("title", entry -> entry.content().title())
             .text("updated_by", KnowledgeEntry::updatedBy)
@@ -77,19 +80,22 @@ public final class KnowledgeCommands {
             + " unhelpful_votes:integer updated_ms:integer project?:string public_id?:string version?:integer"
             + " updated_by?:string created_ms?:integer deleted_ms?:integer own_vote?:boolean";
 
-    private static final LogCommand CREATE = command("create", ProjectPermission.CONFIGURE, "Adds an entry to the knowledge base.")
+    private static final LogCommand CREATE = command(
+                    "create", ProjectPermission.CONFIGURE, "Adds an entry to the knowledge base.")
             .at("POST", ALL)
             .takes("project:string id?:string title:string" + CONTENT)
             .answers(SHOWN)
             .status(201);
-    private static final LogCommand LIST = FIELDS.declare(command("list", ProjectPermission.READ, "Lists the entries of a project.")
-            .at("GET", ALL)
-            .takes("project:string tag?:string deleted?:boolean"));
-    private static final LogCommand LIST_PUBLIC =
-            PUBLIC_FIELDS.declare(command("list_public", ProjectPermission.READ, "Lists the public entries of all projects.")
+    private static final LogCommand LIST =
+            FIELDS.declare(command("list", ProjectPermission.READ, "Lists the entries of a project.")
+                    .at("GET", ALL)
+                    .takes("project:string tag?:string deleted?:boolean"));
+    private static final LogCommand LIST_PUBLIC = PUBLIC_FIELDS.declare(
+            command("list_public", ProjectPermission.READ, "Lists the public entries of all projects.")
                     .at("GET", "/api/v1/knowledge/public")
                     .takes("tag?:string"));
-    private static final LogCommand GET = command("get", ProjectPermission.READ, "Shows an entry of a project, or a public one.")
+    private static final LogCommand GET = command(
+                    "get", ProjectPermission.READ, "Shows an entry of a project, or a public one.")
             .at("GET", ONE)
             .takes(ID + " version?:integer")
             .answers(SHOWN);
@@ -108,15 +114,19 @@ public final class KnowledgeCommands {
                     .at("GET", ONE + "/versions")
                     .takes(ID));
     private static final LogCommand RESTORE = command(
-                    "restore", ProjectPermission.CONFIGURE, "Restores a deleted entry, or the content of a former version.")
+                    "restore",
+                    ProjectPermission.CONFIGURE,
+                    "Restores a deleted entry, or the content of a former version.")
             .at("POST", ONE + "/restore")
             .takes(ID + " version?:integer expected_version?:integer")
             .answers(SHOWN);
-    private static final LogCommand VOTE = command("vote", ProjectPermission.WRITE, "Sets whether an entry has helped the caller.")
+    private static final LogCommand VOTE = command(
+                    "vote", ProjectPermission.WRITE, "Sets whether an entry has helped the caller.")
             .at("PUT", ONE + "/feedback")
             .takes(ID + " helpful:boolean")
             .answers(SHOWN);
-    private static final LogCommand UNVOTE = command("undo_vote", ProjectPermission.WRITE, "Removes the caller's vote on an entry.")
+    private static final LogCommand UNVOTE = command(
+                    "undo_vote", ProjectPermission.WRITE, "Removes the caller's vote on an entry.")
             .at("DELETE", ONE + "/feedback")
             .takes(ID)
             .answers(SHOWN);
@@ -208,11 +218,13 @@ public final class KnowledgeCommands {
         return answer(
                 PUBLIC_FIELDS,
                 request,
-                knowledgeStore.visibleTo("").stream().map(entrySummary -> new Row(reading, entrySummary, entrySummary.publicId)),
+                knowledgeStore.visibleTo("").stream()
+                        .map(entrySummary -> new Row(reading, entrySummary, entrySummary.publicId)),
                 "");
     }
 
-    private static LogCommandReply answer(ListQuerySchema<Row> fields, LogCommandRequest request, Stream<Row> rows, String reader) {
+    private static LogCommandReply answer(
+            ListQuerySchema<Row> fields, LogCommandRequest request, Stream<Row> rows, String reader) {
         String tag = request.text("tag", "");
         AtomicLong bytes = new AtomicLong();
         return fields.answer(

@@ -30,7 +30,8 @@ record KnowledgeContent(
         String visibility) {
     static final String PRIVATE = "private";
     static final String PUBLIC = "public";
-    static final KnowledgeContent EMPTY = new KnowledgeContent("", List.of(), "", "", "", "", List.of(), List.of(), PRIVATE);
+    static final KnowledgeContent EMPTY =
+            new KnowledgeContent("", List.of(), "", "", "", "", List.of(), List.of(), PRIVATE);
     static final int MESSAGE_CHARS_MAX = 4000;
 
     private static final int TITLE_CHARS_MAX = 200;

@@ -6,8 +6,8 @@ import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.parse.CharScanner;
 import io.synap.analysis.pattern.StoredPatternReader;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
@@ -48,7 +48,9 @@ final class KnowledgeEditor {
     /** An entry of the project or a public one, which is not deleted. */
     KnowledgeEntry visible(LogCommandRequest request) {
         String id = request.text("id");
-        return (id.startsWith(KnowledgeEntry.PUBLIC_PREFIX) ? knowledgeStore.findPublic(id) : knowledgeStore.find(request.project(), id))
+        return (id.startsWith(KnowledgeEntry.PUBLIC_PREFIX)
+                        ? knowledgeStore.findPublic(id)
+                        : knowledgeStore.find(request.project(), id))
                 .filter(entrySummary -> !entrySummary.isDeleted)
                 .flatMap(knowledgeStore::read)
                 .orElseThrow(() -> notFound(request));
@@ -57,16 +59,19 @@ final class KnowledgeEditor {
     /** Only the project of an entry can read its versions. */
     KnowledgeEntry version(LogCommandRequest request) {
         long version = request.integer("version", 0, 1, Long.MAX_VALUE);
-        return knowledgeStore.versions(own(request))
+        return knowledgeStore
+                .versions(own(request))
                 .filter(entry -> entry.version() == version)
                 .findFirst()
                 .orElseThrow(() -> new SynapException(
                         ErrorCode.KNOWLEDGE_NOT_FOUND,
-                        "the entry has no version " + version + "; it keeps its latest " + KnowledgeStore.VERSIONS_MAX));
+                        "the entry has no version " + version + "; it keeps its latest "
+                                + KnowledgeStore.VERSIONS_MAX));
     }
 
     private KnowledgeEntry expected(LogCommandRequest request, boolean alsoDeleted) {
-        KnowledgeEntry entry = knowledgeStore.read(own(request))
+        KnowledgeEntry entry = knowledgeStore
+                .read(own(request))
                 .filter(found -> alsoDeleted || found.deletedMs() == 0)
                 .orElseThrow(() -> notFound(request));
         if (request.integer("expected_version", entry.version(), 1, Long.MAX_VALUE) != entry.version()) {
@@ -86,7 +91,9 @@ final class KnowledgeEditor {
                             ? "a deleted entry has the id '" + id + "'; restore it, or delete it with hard=true"
                             : "an entry has the id '" + id + "' already");
         });
-        return edit(request, KnowledgeEntry.blank(request.project(), id, store.clock().millis()));
+        return edit(
+                request,
+                KnowledgeEntry.blank(request.project(), id, store.clock().millis()));
     }
 
     JsonNode update(LogCommandRequest request) {
@@ -104,8 +111,9 @@ final class KnowledgeEditor {
                     .sampled(content.patternIds().getFirst())
                     .summary()
                     .template();
-            content = content.with(
-                    SnakeCaseJson.MAPPER.createObjectNode().put("template", CharScanner.cut(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
+            content = content.with(SnakeCaseJson.MAPPER
+                    .createObjectNode()
+                    .put("template", CharScanner.cut(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
         }
         return save(request, before, content);
     }

@@ -30,7 +30,8 @@ record KnowledgeEntry(
     static final String PUBLIC_PREFIX = "public-";
 
     static KnowledgeEntry blank(String project, String id, long now) {
-        return new KnowledgeEntry(project, id, PUBLIC_PREFIX + randomId(), 0, KnowledgeContent.EMPTY, now, now, "", 0, Map.of());
+        return new KnowledgeEntry(
+                project, id, PUBLIC_PREFIX + randomId(), 0, KnowledgeContent.EMPTY, now, now, "", 0, Map.of());
     }
 
     static String randomId() {
@@ -45,11 +46,13 @@ record KnowledgeEntry(
     }
 
     KnowledgeEntry deletedAt(long millis) {
-        return new KnowledgeEntry(project, id, publicId, version, content, createdMs, updatedMs, updatedBy, millis, votes);
+        return new KnowledgeEntry(
+                project, id, publicId, version, content, createdMs, updatedMs, updatedBy, millis, votes);
     }
 
     KnowledgeEntry withVotes(Map<String, Boolean> all) {
-        return new KnowledgeEntry(project, id, publicId, version, content, createdMs, updatedMs, updatedBy, deletedMs, all);
+        return new KnowledgeEntry(
+                project, id, publicId, version, content, createdMs, updatedMs, updatedBy, deletedMs, all);
     }
 
     long count(boolean helpful) {

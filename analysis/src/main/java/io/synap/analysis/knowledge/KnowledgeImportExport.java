@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.parse.CharScanner;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -36,15 +36,17 @@ final class KnowledgeImportExport {
 
     LogCommandReply export(LogCommandRequest request) {
         String after = request.text("after", "");
-        List<KnowledgeEntrySummary> cards = knowledgeStore.of(store.catalogue().project(request.project()).id()).stream()
-                .filter(entrySummary -> !entrySummary.isDeleted && entrySummary.id.compareTo(after) > 0)
-                .sorted(Comparator.comparing(entrySummary -> entrySummary.id))
-                .toList();
+        List<KnowledgeEntrySummary> cards =
+                knowledgeStore.of(store.catalogue().project(request.project()).id()).stream()
+                        .filter(entrySummary -> !entrySummary.isDeleted && entrySummary.id.compareTo(after) > 0)
+                        .sorted(Comparator.comparing(entrySummary -> entrySummary.id))
+                        .toList();
         ObjectNode page = SnakeCaseJson.MAPPER.createObjectNode();
         ArrayNode entries = page.putArray("entries");
         int count = 0;
         for (long bytes = 0; count < Math.min(cards.size(), ENTRIES_MAX) && bytes < PAGE_BYTES; count++) {
-            for (KnowledgeEntry entry : knowledgeStore.read(cards.get(count)).stream().toList()) {
+            for (KnowledgeEntry entry :
+                    knowledgeStore.read(cards.get(count)).stream().toList()) {
                 ObjectNode json = entries.addObject().put("id", entry.id());
                 bytes += SnakeCaseJson.write(json.setAll(entry.content().json())).length;
             }
@@ -96,10 +98,11 @@ final class KnowledgeImportExport {
             }
         });
         String id = KnowledgeEditor.checkId(given.get("id").textValue());
-        KnowledgeEntry before = knowledgeStore.find(request.project(), id)
+        KnowledgeEntry before = knowledgeStore
+                .find(request.project(), id)
                 .flatMap(knowledgeStore::read)
-                .orElseGet(
-                        () -> KnowledgeEntry.blank(request.project(), id, store.clock().millis()));
+                .orElseGet(() -> KnowledgeEntry.blank(
+                        request.project(), id, store.clock().millis()));
         return new Change(before, editor.changed(request, before, KnowledgeContent.EMPTY.with(given)));
     }
 }

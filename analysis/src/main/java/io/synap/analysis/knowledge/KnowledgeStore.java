@@ -1,9 +1,9 @@
 package io.synap.analysis.knowledge;
 
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
@@ -70,7 +70,9 @@ final class KnowledgeStore {
     /** Those of a project and the public ones, if neither they nor their project are deleted. */
     List<KnowledgeEntrySummary> visibleTo(String project) {
         Map<String, Boolean> exists = new HashMap<>();
-        return select(entrySummary -> !entrySummary.isDeleted && (entrySummary.isPublic || entrySummary.project.equals(project))).stream()
+        return select(entrySummary ->
+                        !entrySummary.isDeleted && (entrySummary.isPublic || entrySummary.project.equals(project)))
+                .stream()
                 .filter(entrySummary -> exists.computeIfAbsent(entrySummary.project, this::exists))
                 .toList();
     }
@@ -118,8 +120,9 @@ final class KnowledgeStore {
 
     /** The oldest first. */
     Stream<KnowledgeEntry> versions(KnowledgeEntrySummary entrySummary) {
-        Stream<Optional<KnowledgeEntry>> former =
-                Arrays.stream(entrySummary.offsets, 0, entrySummary.offsets.length - 1).mapToObj(this::at);
+        Stream<Optional<KnowledgeEntry>> former = Arrays.stream(
+                        entrySummary.offsets, 0, entrySummary.offsets.length - 1)
+                .mapToObj(this::at);
         return Stream.concat(former, Stream.of(read(entrySummary))).flatMap(Optional::stream);
     }
 
@@ -182,8 +185,9 @@ final class KnowledgeStore {
             throw full("a server keeps at most " + entriesMax + " entries (logs.knowledge_entries_max), and " + ownMax
                     + " of one project");
         }
-        long bytes =
-                own.stream().mapToLong(entrySummary -> Arrays.stream(entrySummary.sizes).sum()).sum();
+        long bytes = own.stream()
+                .mapToLong(entrySummary -> Arrays.stream(entrySummary.sizes).sum())
+                .sum();
         if (addedBytes > 0 && bytes + addedBytes > PROJECT_BYTES_MAX) {
             throw full(
                     "the entries of a project have at most " + (PROJECT_BYTES_MAX >> 20) + " MiB with their versions");
@@ -203,7 +207,8 @@ final class KnowledgeStore {
     private synchronized void remove(KnowledgeEntrySummary entrySummary, BlockingRooms<byte[]> last) {
         for (long offset : entrySummary.offsets) {
             ProjectRooms.unless(
-                    ErrorCode.EVENT_NOT_FOUND, () -> (offset == entrySummary.offset() ? last : rooms).remove(ROOM, offset));
+                    ErrorCode.EVENT_NOT_FOUND,
+                    () -> (offset == entrySummary.offset() ? last : rooms).remove(ROOM, offset));
         }
         drop(cards.remove(entrySummary.project + "/" + entrySummary.id));
     }

@@ -3,8 +3,8 @@ package io.synap.analysis.knowledge;
 import io.synap.analysis.classify.CachingPatternClassifier;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.meaning.Encoder;
-import io.synap.analysis.meaning.SemanticPatternSearch;
 import io.synap.analysis.meaning.LexicalEmbeddingEncoder;
+import io.synap.analysis.meaning.SemanticPatternSearch;
 import io.synap.analysis.pattern.SampledPattern;
 import io.synap.analysis.pattern.StoredPatternReader;
 import io.synap.analysis.store.LogProjectStore;
@@ -121,24 +121,33 @@ public final class KnowledgeSuggester implements AutoCloseable {
         KnowledgeMatcher probe = probe(rooms, patternId, text);
         Encoder encoder = encoders.get();
         boolean hasModel = !(encoder instanceof LexicalEmbeddingEncoder);
-        cards.stream().filter(entrySummary -> entrySummary.words == null).forEach(entrySummary -> entrySummary.words = vector(WORDS, entrySummary));
+        cards.stream()
+                .filter(entrySummary -> entrySummary.words == null)
+                .forEach(entrySummary -> entrySummary.words = vector(WORDS, entrySummary));
         long missing = hasModel ? makeVectors(encoder, cards) : 0;
         List<byte[]> words = probe.plain().stream().map(WORDS::encode).toList();
         List<byte[]> meanings =
                 hasModel ? probe.plain().stream().map(encoder::encode).toList() : List.of();
-        ToDoubleFunction<KnowledgeEntrySummary> byModel = entrySummary -> similarity(encoder, meanings, entrySummary.meaning);
+        ToDoubleFunction<KnowledgeEntrySummary> byModel =
+                entrySummary -> similarity(encoder, meanings, entrySummary.meaning);
         // Public entries of other projects cannot displace the project's own from the candidates.
         List<Suggestion> found = Stream.of(true, false)
                 .map(own -> cards.stream()
                         .filter(entrySummary -> entrySummary.project.equals(project) == own)
                         .toList())
                 .flatMap(some -> Stream.of(
-                        best(some, entrySummary -> probe.patternAmong(entrySummary.patternIds).isPresent() ? 1 : 0),
+                        best(
+                                some,
+                                entrySummary -> probe.patternAmong(entrySummary.patternIds)
+                                                .isPresent()
+                                        ? 1
+                                        : 0),
                         best(some, entrySummary -> similarity(WORDS, words, entrySummary.words)),
                         best(some, byModel)))
                 .flatMap(List::stream)
                 .distinct()
-                .flatMap(entrySummary -> judge(project, probe, entrySummary, byModel.applyAsDouble(entrySummary)).stream())
+                .flatMap(entrySummary ->
+                        judge(project, probe, entrySummary, byModel.applyAsDouble(entrySummary)).stream())
                 .sorted(Comparator.comparingDouble(Suggestion::score)
                         .thenComparing(Suggestion::own)
                         .reversed()
@@ -180,7 +189,8 @@ public final class KnowledgeSuggester implements AutoCloseable {
         return (best - encoder.similarityMin()) / (1 - encoder.similarityMin());
     }
 
-    private static List<KnowledgeEntrySummary> best(List<KnowledgeEntrySummary> cards, ToDoubleFunction<KnowledgeEntrySummary> score) {
+    private static List<KnowledgeEntrySummary> best(
+            List<KnowledgeEntrySummary> cards, ToDoubleFunction<KnowledgeEntrySummary> score) {
         record Scored(KnowledgeEntrySummary card, double score) {}
         return cards.stream()
                 .map(entrySummary -> new Scored(entrySummary, score.applyAsDouble(entrySummary)))
@@ -193,7 +203,8 @@ public final class KnowledgeSuggester implements AutoCloseable {
                 .toList();
     }
 
-    private Optional<Suggestion> judge(String project, KnowledgeMatcher probe, KnowledgeEntrySummary entrySummary, double similarity) {
+    private Optional<Suggestion> judge(
+            String project, KnowledgeMatcher probe, KnowledgeEntrySummary entrySummary, double similarity) {
         return knowledgeStore.read(entrySummary).flatMap(entry -> {
             KnowledgeContent content = entry.content();
             List<Reason> reasons = new ArrayList<>(probe.reasons(content, similarity));
@@ -225,7 +236,8 @@ public final class KnowledgeSuggester implements AutoCloseable {
     }
 
     private byte @Nullable [] vector(Encoder encoder, KnowledgeEntrySummary entrySummary) {
-        return knowledgeStore.read(entrySummary)
+        return knowledgeStore
+                .read(entrySummary)
                 .map(entry -> encoder.encode(KnowledgeMatcher.plain(entry.content())))
                 .orElse(null);
     }
@@ -235,7 +247,9 @@ public final class KnowledgeSuggester implements AutoCloseable {
         if (!isFilling.get()) {
             fill(model, cards, ENCODING.toNanos());
         }
-        long missing = cards.stream().filter(entrySummary -> entrySummary.meaning == null).count();
+        long missing = cards.stream()
+                .filter(entrySummary -> entrySummary.meaning == null)
+                .count();
         if (missing > 0 && isFilling.compareAndSet(false, true)) {
             Thread.ofPlatform().daemon().name("synap-logs-knowledge").start(() -> fillAll(model, cards));
         }

@@ -13,7 +13,8 @@ import java.util.SortedMap;
  *
  * @param isBool a comparison gives 1 or 0, and drops nothing
  */
-record BinaryExpression(LogQlOperator operator, boolean isBool, Matching matching, MetricExpression left, MetricExpression right)
+record BinaryExpression(
+        LogQlOperator operator, boolean isBool, Matching matching, MetricExpression left, MetricExpression right)
         implements MetricExpression {
     /** The side on which several series can have the same partner. */
     enum Many {
@@ -53,7 +54,8 @@ record BinaryExpression(LogQlOperator operator, boolean isBool, Matching matchin
         return (left.isSorted() && right instanceof Scalar) || (left instanceof Scalar && right.isSorted());
     }
 
-    private List<MetricSeries> withNumber(MetricQueryContext evaluation, List<MetricSeries> all, double number, boolean isNumberLeft) {
+    private List<MetricSeries> withNumber(
+            MetricQueryContext evaluation, List<MetricSeries> all, double number, boolean isNumberLeft) {
         for (MetricSeries series : all) {
             evaluation.visit(evaluation.steps.count());
             evaluation.forEachValue(series, step -> {
@@ -70,7 +72,8 @@ record BinaryExpression(LogQlOperator operator, boolean isBool, Matching matchin
     }
 
     /** Keeps the values that have a partner, or those that have none. */
-    private List<MetricSeries> filter(MetricQueryContext evaluation, List<MetricSeries> all, List<MetricSeries> others, boolean needsPartner) {
+    private List<MetricSeries> filter(
+            MetricQueryContext evaluation, List<MetricSeries> all, List<MetricSeries> others, boolean needsPartner) {
         Map<SortedMap<String, String>, BitSet> partners = new HashMap<>();
         for (MetricSeries other : others) {
             evaluation.forEachValue(
@@ -88,7 +91,8 @@ record BinaryExpression(LogQlOperator operator, boolean isBool, Matching matchin
         return all;
     }
 
-    private static List<MetricSeries> union(MetricQueryContext evaluation, List<MetricSeries> lefts, List<MetricSeries> rights) {
+    private static List<MetricSeries> union(
+            MetricQueryContext evaluation, List<MetricSeries> lefts, List<MetricSeries> rights) {
         Map<SortedMap<String, String>, MetricSeries> results = new LinkedHashMap<>();
         lefts.forEach(series -> results.put(series.labels(), series));
         for (MetricSeries series : rights) {
@@ -102,7 +106,8 @@ record BinaryExpression(LogQlOperator operator, boolean isBool, Matching matchin
 
     private List<MetricSeries> join(MetricQueryContext evaluation, List<MetricSeries> many, List<MetricSeries> ones) {
         Map<SortedMap<String, String>, MetricSeries> results = new LinkedHashMap<>();
-        Map<SortedMap<String, String>, List<MetricSeries>> partners = matching.on().split(ones);
+        Map<SortedMap<String, String>, List<MetricSeries>> partners =
+                matching.on().split(ones);
         matching.on().split(many).forEach((key, members) -> {
             MetricSeries[] partnerAt = partnerAtEachStep(evaluation, key, partners.getOrDefault(key, List.of()));
             BitSet matched = new BitSet();
@@ -129,7 +134,8 @@ record BinaryExpression(LogQlOperator operator, boolean isBool, Matching matchin
         return List.copyOf(results.values());
     }
 
-    private static MetricSeries[] partnerAtEachStep(MetricQueryContext evaluation, Map<String, String> key, List<MetricSeries> partners) {
+    private static MetricSeries[] partnerAtEachStep(
+            MetricQueryContext evaluation, Map<String, String> key, List<MetricSeries> partners) {
         MetricSeries[] partnerAt = new MetricSeries[evaluation.steps.count()];
         for (MetricSeries partner : partners) {
             evaluation.forEachValue(partner, step -> {

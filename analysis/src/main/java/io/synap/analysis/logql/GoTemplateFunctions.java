@@ -243,20 +243,27 @@ final class GoTemplateFunctions {
         define(
                 "trunc",
                 2,
-                in -> in.whole(0) < 0 ? TemplateStringFunctions.last(in.text(1), -in.whole(0)) : TemplateStringFunctions.part(in.text(1), 0, in.whole(0)));
-        define("substr", 3, in -> TemplateStringFunctions.part(in.text(2), in.whole(0), in.whole(1) < 0 ? ANY : in.whole(1)));
+                in -> in.whole(0) < 0
+                        ? TemplateStringFunctions.last(in.text(1), -in.whole(0))
+                        : TemplateStringFunctions.part(in.text(1), 0, in.whole(0)));
+        define(
+                "substr",
+                3,
+                in -> TemplateStringFunctions.part(in.text(2), in.whole(0), in.whole(1) < 0 ? ANY : in.whole(1)));
         define(
                 "alignLeft",
                 2,
                 in -> in.whole(0) < 0
                         ? in.text(1)
-                        : TemplateStringFunctions.padded(TemplateStringFunctions.part(in.text(1), 0, in.whole(0)), in.whole(0), true, " "));
+                        : TemplateStringFunctions.padded(
+                                TemplateStringFunctions.part(in.text(1), 0, in.whole(0)), in.whole(0), true, " "));
         define(
                 "alignRight",
                 2,
                 in -> in.whole(0) < 0
                         ? in.text(1)
-                        : TemplateStringFunctions.padded(TemplateStringFunctions.last(in.text(1), in.whole(0)), in.whole(0), false, " "));
+                        : TemplateStringFunctions.padded(
+                                TemplateStringFunctions.last(in.text(1), in.whole(0)), in.whole(0), false, " "));
     }
 
     private static void defineLogic() {

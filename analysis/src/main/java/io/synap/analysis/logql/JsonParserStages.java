@@ -127,7 +127,8 @@ final class JsonParserStages {
 
     private static void flatten(JsonParser json, String prefix, PipelineEntry entry) throws IOException {
         while (!entry.isFull() && json.nextToken() == JsonToken.FIELD_NAME) {
-            String key = prefix.isEmpty() ? LabelSets.name(json.currentName()) : LabelSets.sanitized(json.currentName());
+            String key =
+                    prefix.isEmpty() ? LabelSets.name(json.currentName()) : LabelSets.sanitized(json.currentName());
             String name = prefix.isEmpty() || key.isEmpty() ? prefix + key : prefix + "_" + key;
             JsonToken value = json.nextToken();
             if (value == JsonToken.START_OBJECT) {

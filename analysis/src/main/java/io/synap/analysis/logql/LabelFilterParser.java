@@ -62,7 +62,8 @@ final class LabelFilterParser {
             tokens.take();
             IpAddressMatcher addresses = LogQlPipelineParser.addresses(tokens);
             return entry -> entry.hasFailed()
-                    || (entry.find(name) != null && addresses.test(entry.get(name)) == (operator == LogQlOperator.EQUAL));
+                    || (entry.find(name) != null
+                            && addresses.test(entry.get(name)) == (operator == LogQlOperator.EQUAL));
         }
         tokens.take();
         int sign = tokens.sign();
@@ -76,7 +77,11 @@ final class LabelFilterParser {
                         QuantityParser::seconds,
                         operator,
                         sign * tokens.checked(() -> QuantityParser.nanos(quantity)) / 1e9)
-                : compare(name, QuantityParser::bytes, operator, sign * tokens.checked(() -> QuantityParser.bytes(quantity)));
+                : compare(
+                        name,
+                        QuantityParser::bytes,
+                        operator,
+                        sign * tokens.checked(() -> QuantityParser.bytes(quantity)));
     }
 
     /** A line without the label is dropped. One whose label cannot be read stays, with an error. */

@@ -100,7 +100,9 @@ final class LogQlPipelineParser {
             }
             String text = tokens.string();
             tests.add(tokens.checked(() -> lineTest(operator.charAt(1), text)));
-            words = operator.equals("|=") ? List.of(text) : operator.equals("|~") ? BoundedRegexCompiler.words(text) : List.of();
+            words = operator.equals("|=")
+                    ? List.of(text)
+                    : operator.equals("|~") ? BoundedRegexCompiler.words(text) : List.of();
         } while (tokens.accept("or"));
         List<String> needs = tests.size() == 1 && words.size() == 1 ? words : List.of();
         // Grafana's query builder starts with a filter for the empty text, which keeps every line.
@@ -142,7 +144,8 @@ final class LogQlPipelineParser {
             case "json" -> PipelineStage.of(Kind.PARSES, List.of(), json());
             case "logfmt" -> PipelineStage.of(Kind.PARSES, List.of(), logfmt()::extract);
             case "pattern" ->
-                PipelineStage.of(Kind.PARSES, List.of(), argument(tokens, text -> LinePattern.parse(text, false))::extract);
+                PipelineStage.of(
+                        Kind.PARSES, List.of(), argument(tokens, text -> LinePattern.parse(text, false))::extract);
             case "regexp" -> PipelineStage.of(Kind.PARSES, List.of(), argument(tokens, this::regexp));
             case "unpack" -> PipelineStage.of(Kind.CHANGES_TEXT, List.of(), JsonParserStages::unpack);
             case "decolorize" ->

@@ -69,12 +69,19 @@ public final class LogQlQuery {
      * @param toNanos exclusive
      * @param limit the most lines
      */
-    public LogQueryResult logs(LogLineSource lines, long fromNanos, long toNanos, LogLineSource.Order order, int limit) {
+    public LogQueryResult logs(
+            LogLineSource lines, long fromNanos, long toNanos, LogLineSource.Order order, int limit) {
         return logs(lines, fromNanos, toNanos, order, limit, 0);
     }
 
     /** @param intervalNanos the least distance between two lines of the result */
-    public LogQueryResult logs(LogLineSource lines, long fromNanos, long toNanos, LogLineSource.Order order, int limit, long intervalNanos) {
+    public LogQueryResult logs(
+            LogLineSource lines,
+            long fromNanos,
+            long toNanos,
+            LogLineSource.Order order,
+            int limit,
+            long intervalNanos) {
         LogQlPipeline pipeline = pipeline();
         if (toNanos < fromNanos) {
             throw refusal("end timestamp must not be before start time");
@@ -93,7 +100,9 @@ public final class LogQlQuery {
                 long more = LabelSets.bytes(line.text())
                         + LabelSets.bytes(line.metadata())
                         + LabelSets.bytes(line.parsed())
-                        + (streams.putIfAbsent(line.stream(), line.stream()) == null ? LabelSets.bytes(line.stream()) : 0);
+                        + (streams.putIfAbsent(line.stream(), line.stream()) == null
+                                ? LabelSets.bytes(line.stream())
+                                : 0);
                 lines.reserve(more);
                 bytes[0] += more;
                 found.add(new LabeledLogLine(

@@ -56,7 +56,8 @@ interface MetricExpression {
                 MetricSeries result = results.computeIfAbsent(labels, evaluation::series);
                 evaluation.forEachValue(series, step -> {
                     if (result.has(step)) {
-                        throw LogQlQuery.refusal("label_replace gives several series the labels " + LabelSets.text(labels));
+                        throw LogQlQuery.refusal(
+                                "label_replace gives several series the labels " + LabelSets.text(labels));
                     }
                     result.set(step, series.value(step));
                 });

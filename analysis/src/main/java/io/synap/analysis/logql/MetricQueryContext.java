@@ -28,9 +28,9 @@ final class MetricQueryContext {
     void reserve(long moreBytes) {
         bytes += moreBytes;
         if (bytes > LogQlQuery.MEMORY_BYTES_MAX) {
-            throw LogQlQuery.refusal(
-                    "the query has too many series or samples: it needs more than " + (LogQlQuery.MEMORY_BYTES_MAX >> 20)
-                            + " MiB; use sum by (…) or keep to reduce the labels, a larger step, or a shorter range");
+            throw LogQlQuery.refusal("the query has too many series or samples: it needs more than "
+                    + (LogQlQuery.MEMORY_BYTES_MAX >> 20)
+                    + " MiB; use sum by (…) or keep to reduce the labels, a larger step, or a shorter range");
         }
         lines.reserve(moreBytes);
     }

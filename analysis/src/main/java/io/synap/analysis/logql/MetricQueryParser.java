@@ -1,9 +1,9 @@
 package io.synap.analysis.logql;
 
 import com.google.re2j.Pattern;
-import io.synap.analysis.logql.MetricExpression.Scalar;
 import io.synap.analysis.logql.LogQlLexer.Kind;
 import io.synap.analysis.logql.LogQlLexer.Token;
+import io.synap.analysis.logql.MetricExpression.Scalar;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -58,7 +58,8 @@ final class MetricQueryParser {
         BinaryExpression.Many many = tokens.accept("group_left")
                 ? BinaryExpression.Many.LEFT
                 : tokens.accept("group_right") ? BinaryExpression.Many.RIGHT : BinaryExpression.Many.NONE;
-        return new BinaryExpression.Matching(on, many, many != BinaryExpression.Many.NONE && tokens.is("(") ? names() : Set.of());
+        return new BinaryExpression.Matching(
+                on, many, many != BinaryExpression.Many.NONE && tokens.is("(") ? names() : Set.of());
     }
 
     private MetricExpression operand() {
@@ -156,7 +157,8 @@ final class MetricQueryParser {
             throw tokens.error(place, "grouping not allowed for " + place.text() + " aggregation");
         }
         pipelines.add(arguments.range().pipeline());
-        LabelGrouping usual = function == RangeFunction.ABSENT_OVER_TIME ? LabelGrouping.NO_LABELS : LabelGrouping.ALL_LABELS;
+        LabelGrouping usual =
+                function == RangeFunction.ABSENT_OVER_TIME ? LabelGrouping.NO_LABELS : LabelGrouping.ALL_LABELS;
         return new RangeAggregation(function, arguments.share(), arguments.range(), grouping.orElse(usual));
     }
 

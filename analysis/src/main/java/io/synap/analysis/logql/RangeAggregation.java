@@ -16,7 +16,8 @@ import java.util.SortedMap;
  *
  * @param share the first argument of {@code quantile_over_time}
  */
-record RangeAggregation(RangeFunction function, double share, LogRange range, LabelGrouping grouping) implements MetricExpression {
+record RangeAggregation(RangeFunction function, double share, LogRange range, LabelGrouping grouping)
+        implements MetricExpression {
     /** With more counts than this for each stream, the lines are read. */
     private static final int COUNTS_MAX = 2 * QueryTimeSteps.STEPS_MAX;
 
@@ -26,7 +27,9 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
      */
     Optional<MetricExpression> within(SampleAggregate.Fold outer, LabelGrouping groups) {
         boolean isSame = outer == function.fold
-                && (outer == SampleAggregate.Fold.SUM || outer == SampleAggregate.Fold.MIN || outer == SampleAggregate.Fold.MAX);
+                && (outer == SampleAggregate.Fold.SUM
+                        || outer == SampleAggregate.Fold.MIN
+                        || outer == SampleAggregate.Fold.MAX);
         if (!isSame || !grouping.equals(LabelGrouping.ALL_LABELS)) {
             return Optional.empty();
         }
@@ -50,7 +53,8 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
                         steps.startNanos() - range.offsetNanos() - range.rangeNanos() + 1,
                         steps.nanos(steps.count() - 1) - range.offsetNanos() + 1);
         LogLineSource.Counter counter = (nanos, stream, metadata, lines, bytes) -> {
-            PipelineEntry entry = lines == 0 ? null : range.pipeline().process(new LabeledLogLine(nanos, "", stream, metadata));
+            PipelineEntry entry =
+                    lines == 0 ? null : range.pipeline().process(new LabeledLogLine(nanos, "", stream, metadata));
             if (entry != null) {
                 add(evaluation, groups, entry, (double) (function.countsBytes() ? bytes : lines));
             }
@@ -59,7 +63,9 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
         boolean isWhole = counted != LogLineSource.Counted.DECLINED
                 ? counted == LogLineSource.Counted.ALL
                 : evaluation.lines.read(
-                        scan, function.needsOrder() ? LogLineSource.Order.OLDEST_FIRST : LogLineSource.Order.ANY, line -> {
+                        scan,
+                        function.needsOrder() ? LogLineSource.Order.OLDEST_FIRST : LogLineSource.Order.ANY,
+                        line -> {
                             read(evaluation, groups, line);
                             return true;
                         });
@@ -72,7 +78,8 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
         return function == RangeFunction.ABSENT_OVER_TIME ? absence(evaluation, series, isWhole) : series;
     }
 
-    private LogLineSource.Counted count(MetricQueryContext evaluation, LogLineSource.Scan scan, LogLineSource.Counter counter) {
+    private LogLineSource.Counted count(
+            MetricQueryContext evaluation, LogLineSource.Scan scan, LogLineSource.Counter counter) {
         Optional<Set<String>> read = range.pipeline().labelsRead();
         QueryTimeSteps steps = evaluation.steps;
         // Every edge of a window is an edge of these steps.
@@ -98,7 +105,10 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
         return evaluation.lines.count(scan, stepNanos, labels, function.countsBytes(), counter);
     }
 
-    private void read(MetricQueryContext evaluation, Map<SortedMap<String, String>, RangeWindowSamples> groups, LabeledLogLine line) {
+    private void read(
+            MetricQueryContext evaluation,
+            Map<SortedMap<String, String>, RangeWindowSamples> groups,
+            LabeledLogLine line) {
         PipelineEntry entry = range.pipeline().process(line);
         LogRange.Unwrap unwrap = range.unwrap();
         if (entry != null && unwrap == null) {
@@ -117,7 +127,11 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
         }
     }
 
-    private void add(MetricQueryContext evaluation, Map<SortedMap<String, String>, RangeWindowSamples> groups, PipelineEntry entry, double value) {
+    private void add(
+            MetricQueryContext evaluation,
+            Map<SortedMap<String, String>, RangeWindowSamples> groups,
+            PipelineEntry entry,
+            double value) {
         QueryTimeSteps steps = evaluation.steps;
         long sinceStart = entry.nanos() + range.offsetNanos() - steps.startNanos();
         long first = Math.max(0, Math.ceilDiv(sinceStart, steps.stepNanos()));

@@ -5,7 +5,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /** An aggregation over series at each step, such as {@code sum by (level) (…)}. */
-record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, MetricExpression inner) implements MetricExpression {
+record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, MetricExpression inner)
+        implements MetricExpression {
     @Override
     public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
         List<MetricSeries> results = new ArrayList<>();
@@ -28,12 +29,14 @@ record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, Metr
 
     /** NaN is last in both directions. The labels decide between equal values. */
     private static Comparator<MetricSeries> byValue(int step, boolean isDescending) {
-        return Comparator.<MetricSeries>comparingDouble(series -> isDescending ? -series.value(step) : series.value(step))
+        return Comparator.<MetricSeries>comparingDouble(
+                        series -> isDescending ? -series.value(step) : series.value(step))
                 .thenComparing(MetricSeries::labels, LabelSets.ORDER);
     }
 
     /** {@code topk} and {@code bottomk}: they choose at each step, and keep all labels. */
-    record Top(int count, boolean isDescending, LabelGrouping grouping, MetricExpression inner) implements MetricExpression {
+    record Top(int count, boolean isDescending, LabelGrouping grouping, MetricExpression inner)
+            implements MetricExpression {
         @Override
         public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
             List<MetricSeries> all = inner.evaluate(evaluation);

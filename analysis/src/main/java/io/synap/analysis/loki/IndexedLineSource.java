@@ -3,17 +3,17 @@ package io.synap.analysis.loki;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.index.SearchCriteria;
 import io.synap.analysis.index.IndexLag;
-import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.index.IndexSearch;
+import io.synap.analysis.index.LogIndex;
+import io.synap.analysis.index.SearchCriteria;
 import io.synap.analysis.logql.LabelSets;
 import io.synap.analysis.logql.LabeledLogLine;
 import io.synap.analysis.logql.LogLineSource;
 import io.synap.analysis.parse.LogEntryLevel;
 import io.synap.analysis.records.LogRecordQuery.Found;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.StreamLabels;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -169,7 +169,8 @@ public final class IndexedLineSource implements LogLineSource {
         return LEVEL_ATTRIBUTES.stream().anyMatch(name -> {
             long[] found = {0};
             ObjectNode filters = filters(scan).put("attributes." + name + "__isnotnull", true);
-            return !search(SearchCriteria.of(store, project, filters), search -> found[0] = search.count()) || found[0] > 0;
+            return !search(SearchCriteria.of(store, project, filters), search -> found[0] = search.count())
+                    || found[0] > 0;
         });
     }
 
@@ -238,7 +239,8 @@ public final class IndexedLineSource implements LogLineSource {
     }
 
     private SearchCriteria selected(Scan scan) {
-        return SearchCriteria.ofStreams(project, scan.fromNanos(), scan.toNanos(), scan.streams()::test, scan.substrings());
+        return SearchCriteria.ofStreams(
+                project, scan.fromNanos(), scan.toNanos(), scan.streams()::test, scan.substrings());
     }
 
     private Duration left() {

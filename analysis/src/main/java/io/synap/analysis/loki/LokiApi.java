@@ -2,15 +2,15 @@ package io.synap.analysis.loki;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonMappingException;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.pattern.StoredPatternReader;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.List;
@@ -122,7 +122,10 @@ public final class LokiApi {
                 handler(STATS, LokiLabelQueries::stats),
                 handler(VOLUME, call -> new LokiVolumeQuery(call).total()),
                 handler(VOLUME_RANGE, call -> new LokiVolumeQuery(call).range()),
-                handler(PATTERNS, call -> new LokiPatternQuery(call, new StoredPatternReader(store.rooms(call.project()))).answer()),
+                handler(
+                        PATTERNS,
+                        call -> new LokiPatternQuery(call, new StoredPatternReader(store.rooms(call.project())))
+                                .answer()),
                 handler(DETECTED_LABELS, LokiLabelQueries::detectedLabels),
                 handler(FIELDS, call -> new LokiDetectedFields(call).names()),
                 handler(FIELD_VALUES, call -> new LokiDetectedFields(call).values()),

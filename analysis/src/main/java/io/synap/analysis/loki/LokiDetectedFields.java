@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.logql.LabelSets;
 import io.synap.analysis.logql.LabeledLogLine;
 import io.synap.analysis.logql.LogLineSource;
-import io.synap.analysis.logql.LogQlQuery;
 import io.synap.analysis.logql.LogQlPipeline;
+import io.synap.analysis.logql.LogQlQuery;
 import io.synap.analysis.store.SnakeCaseJson;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,7 +26,8 @@ import java.util.stream.Stream;
 
 /** The metadata of the latest lines of a query, and what {@code json} or {@code logfmt} finds in them. Confined to one thread. */
 final class LokiDetectedFields {
-    private static final LogQlPipeline JSON = LogQlQuery.parse("{any=\"stream\"} | json").pipeline();
+    private static final LogQlPipeline JSON =
+            LogQlQuery.parse("{any=\"stream\"} | json").pipeline();
     private static final LogQlPipeline LOGFMT =
             LogQlQuery.parse("{any=\"stream\"} | logfmt").pipeline();
     private static final int LIMIT = 1000;
@@ -109,14 +110,15 @@ final class LokiDetectedFields {
     private void read() {
         LokiParameters parameters = call.parameters();
         LogQlPipeline pipeline = LogQlQuery.parse(parameters.required("query")).pipeline();
-        call.lines().read(pipeline.scan(parameters.start(), parameters.end()), LogLineSource.Order.NEWEST_FIRST, stored -> {
-            LabeledLogLine line = pipeline.apply(stored);
-            if (line != null) {
-                linesLeft--;
-                add(line);
-            }
-            return linesLeft > 0 && heldBytes < HELD_BYTES_MAX;
-        });
+        call.lines()
+                .read(pipeline.scan(parameters.start(), parameters.end()), LogLineSource.Order.NEWEST_FIRST, stored -> {
+                    LabeledLogLine line = pipeline.apply(stored);
+                    if (line != null) {
+                        linesLeft--;
+                        add(line);
+                    }
+                    return linesLeft > 0 && heldBytes < HELD_BYTES_MAX;
+                });
         if (heldBytes >= HELD_BYTES_MAX) {
             call.lines().markPartial();
         }

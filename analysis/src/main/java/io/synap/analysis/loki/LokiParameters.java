@@ -177,7 +177,8 @@ final class LokiParameters {
             throw LogCommandRequest.invalid("step must be at least 1ms");
         }
         if (length / step > QueryTimeSteps.STEPS_MAX) {
-            throw LogCommandRequest.invalid("a series has at most " + QueryTimeSteps.STEPS_MAX + " points; increase step");
+            throw LogCommandRequest.invalid(
+                    "a series has at most " + QueryTimeSteps.STEPS_MAX + " points; increase step");
         }
         return step;
     }

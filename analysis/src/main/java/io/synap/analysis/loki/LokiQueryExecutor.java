@@ -45,7 +45,8 @@ final class LokiQueryExecutor {
             long first = parameters.start() / step;
             long last = Math.ceilDiv(parameters.end(), step);
             // That can add two points to a range that has as many as are allowed.
-            QueryTimeSteps steps = QueryTimeSteps.of(Math.max(first, last - QueryTimeSteps.STEPS_MAX) * step, last * step, step);
+            QueryTimeSteps steps =
+                    QueryTimeSteps.of(Math.max(first, last - QueryTimeSteps.STEPS_MAX) * step, last * step, step);
             write(call, query.metrics(call.lines(), steps), true);
             return;
         }

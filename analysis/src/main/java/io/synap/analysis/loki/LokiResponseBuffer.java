@@ -40,7 +40,8 @@ final class LokiResponseBuffer extends ByteArrayOutputStream {
     }
 
     LogCommandReply reply() {
-        return new LogCommandReply.Bytes(200, Map.of("Content-Type", "application/json"), ByteBuffer.wrap(buf, 0, count));
+        return new LogCommandReply.Bytes(
+                200, Map.of("Content-Type", "application/json"), ByteBuffer.wrap(buf, 0, count));
     }
 
     @Override

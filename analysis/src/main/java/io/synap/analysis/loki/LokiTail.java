@@ -2,8 +2,8 @@ package io.synap.analysis.loki;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.logql.LabeledLogLine;
-import io.synap.analysis.logql.LogQlQuery;
 import io.synap.analysis.logql.LogQlPipeline;
+import io.synap.analysis.logql.LogQlQuery;
 import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.tail.LiveTailSubscription;
@@ -25,7 +25,8 @@ public final class LokiTail {
             implements LiveTailSubscription.Form {
         @Override
         public byte @Nullable [] json(Found record) {
-            LabeledLogLine line = pipeline.selector().test(record.labels()) ? pipeline.apply(IndexedLineSource.line(record)) : null;
+            LabeledLogLine line =
+                    pipeline.selector().test(record.labels()) ? pipeline.apply(IndexedLineSource.line(record)) : null;
             return line == null
                     ? null
                     : SnakeCaseJson.write(LokiResultWriter.Stream.of(

@@ -84,7 +84,8 @@ final class LokiVolumeQuery {
         int steps = (int) Math.ceilDiv(scan.toNanos() - scan.fromNanos(), step);
         List<Map.Entry<Map<String, String>, Long>> largest = largest();
         if ((long) largest.size() * steps > POINTS_MAX) {
-            throw LogCommandRequest.invalid("all series have at most " + POINTS_MAX + " points; increase step or lower limit");
+            throw LogCommandRequest.invalid(
+                    "all series have at most " + POINTS_MAX + " points; increase step or lower limit");
         }
         Map<Map<String, String>, long[]> series = new LinkedHashMap<>();
         largest.forEach(each -> series.put(each.getKey(), new long[steps]));

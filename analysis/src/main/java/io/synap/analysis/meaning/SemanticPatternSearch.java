@@ -107,7 +107,8 @@ public final class SemanticPatternSearch implements AutoCloseable {
     }
 
     private Result search(String project, @Nullable List<PatternSummary> given, String question, int limit) {
-        if (question.length() > QUESTION_CHARS_MAX || WordStemmer.split(question).isEmpty()) {
+        if (question.length() > QUESTION_CHARS_MAX
+                || WordStemmer.split(question).isEmpty()) {
             throw LogCommandRequest.invalid(
                     "a question has at least one word, and at most " + QUESTION_CHARS_MAX + " characters");
         }

@@ -1,7 +1,7 @@
 package io.synap.analysis.meaning;
 
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
@@ -48,7 +48,8 @@ public final class SemanticSearchCommands {
     private LogCommandReply find(LogCommandRequest request) {
         int limit = (int) request.integer("limit", 10, 1, SemanticPatternSearch.LIMIT_MAX);
         SemanticPatternSearch.Result found = search.find(request.project(), request.text("question"), limit);
-        List<Row> rows = found.matches().stream().map(SemanticSearchCommands::row).toList();
+        List<Row> rows =
+                found.matches().stream().map(SemanticSearchCommands::row).toList();
         return LogCommandReply.of(
                 new Answer(rows, found.encoder(), found.patterns(), found.patternsWithoutVector(), found.timedOut()));
     }

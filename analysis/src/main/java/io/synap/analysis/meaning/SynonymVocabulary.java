@@ -23,8 +23,9 @@ final class SynonymVocabulary {
     private final Map<List<String>, List<Group>> groups = new HashMap<>();
 
     private SynonymVocabulary() {
-        for (String line :
-                ClasspathResources.text(SynonymVocabulary.class, "vocabulary.txt").lines().toList()) {
+        for (String line : ClasspathResources.text(SynonymVocabulary.class, "vocabulary.txt")
+                .lines()
+                .toList()) {
             if (line.isBlank() || line.startsWith("#")) {
                 continue;
             }

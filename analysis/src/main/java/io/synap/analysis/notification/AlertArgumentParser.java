@@ -25,7 +25,8 @@ public final class AlertArgumentParser {
 
     private static String line(String name, String text) {
         if (!AlertMatch.line(text).equals(text)) {
-            throw LogCommandRequest.invalid(name + " must be one line of at most 240 bytes, without control characters");
+            throw LogCommandRequest.invalid(
+                    name + " must be one line of at most 240 bytes, without control characters");
         }
         return text;
     }
@@ -55,7 +56,8 @@ public final class AlertArgumentParser {
     }
 
     /** An object with the names and the values of labels. */
-    public static SortedMap<String, String> labels(LogCommandRequest request, String name, Map<String, String> otherwise) {
+    public static SortedMap<String, String> labels(
+            LogCommandRequest request, String name, Map<String, String> otherwise) {
         if (!request.has(name)) {
             return new TreeMap<>(otherwise);
         }

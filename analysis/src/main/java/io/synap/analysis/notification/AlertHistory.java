@@ -5,8 +5,8 @@ import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
@@ -51,10 +51,10 @@ final class AlertHistory {
             .searching("rule", "summary", "example")
             .orderedBy("time_ms", true);
 
-    static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.alert_history", ProjectPermission.READ, "Lists when alerts have fired and were resolved.")
-                    .at("GET", NotificationCommands.ALERTS + "/history")
-                    .takes("project:string"));
+    static final LogCommand LIST = FIELDS.declare(LogCommand.of(
+                    "logs.alert_history", ProjectPermission.READ, "Lists when alerts have fired and were resolved.")
+            .at("GET", NotificationCommands.ALERTS + "/history")
+            .takes("project:string"));
 
     private AlertHistory() {}
 

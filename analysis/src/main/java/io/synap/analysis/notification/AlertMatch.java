@@ -62,7 +62,8 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
         for (Map.Entry<String, String> each : labels.entrySet()) {
             String name = line(each.getKey(), VALUE_BYTES_MAX);
             String value = line(each.getValue(), VALUE_BYTES_MAX);
-            bytes += 6 + (name + value).codePoints().map(AlertMatch::bytesInJson).sum();
+            bytes +=
+                    6 + (name + value).codePoints().map(AlertMatch::bytesInJson).sum();
             if (bytes <= LABELS_BYTES_MAX) {
                 kept.put(name, value);
             }

@@ -1,7 +1,7 @@
 package io.synap.analysis.notification;
 
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import java.util.List;
 import java.util.Map;
 

@@ -1,15 +1,15 @@
 package io.synap.analysis.notification;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -36,18 +36,21 @@ final class AlertSilenceCommands {
             .orderedBy("ends_ms", true);
 
     private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_silence", ProjectPermission.CONFIGURE, "Holds back the notifications of some alerts for a time.")
+                    "logs.create_silence",
+                    ProjectPermission.CONFIGURE,
+                    "Holds back the notifications of some alerts for a time.")
             .at("POST", ALL)
             .takes("project:string id?:string matchers?:object starts_ms?:integer ends_ms?:integer"
                     + " duration_ms?:integer comment?:string")
             .answers("project:string id:string matchers:object starts_ms:integer ends_ms:integer comment:string"
                     + " state:string")
             .status(201);
-    private static final LogCommand LIST =
-            FIELDS.declare(LogCommand.of("logs.list_silences", ProjectPermission.READ, "Lists the silences of a project.")
+    private static final LogCommand LIST = FIELDS.declare(
+            LogCommand.of("logs.list_silences", ProjectPermission.READ, "Lists the silences of a project.")
                     .at("GET", ALL)
                     .takes("project:string"));
-    private static final LogCommand DELETE = LogCommand.of("logs.delete_silence", ProjectPermission.CONFIGURE, "Deletes a silence.")
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_silence", ProjectPermission.CONFIGURE, "Deletes a silence.")
             .at("DELETE", ALL + "/{id}")
             .takes(NotificationChannelCommands.NAMED)
             .answers("id:string deleted:boolean");
@@ -84,7 +87,8 @@ final class AlertSilenceCommands {
                 "ends_ms", from + request.integer("duration_ms", 0, 1, MILLIS_MAX), from + 1, from + MILLIS_MAX);
         AlertSilence silence = new AlertSilence(
                 project,
-                LogProjectStore.checkId("silence", request.text("id", UUID.randomUUID().toString())),
+                LogProjectStore.checkId(
+                        "silence", request.text("id", UUID.randomUUID().toString())),
                 AlertArgumentParser.labels(request, "matchers", Map.of()),
                 starts,
                 ends,
@@ -92,7 +96,8 @@ final class AlertSilenceCommands {
         catalogue.list(AlertSilence.KIND, project).stream()
                 .filter(each -> each.endsMs() <= now)
                 .forEach(ended -> catalogue.remove(AlertSilence.KIND, project, ended.id()));
-        AlertArgumentParser.checkFree(catalogue, AlertSilence.KIND, project, silence.id(), SILENCES_MAX, ALL_SILENCES_MAX);
+        AlertArgumentParser.checkFree(
+                catalogue, AlertSilence.KIND, project, silence.id(), SILENCES_MAX, ALL_SILENCES_MAX);
         catalogue.put(AlertSilence.KIND, project, silence.id(), silence);
         return LogCommandReply.of(json(new Row(silence, silence.state(now))));
     }
@@ -102,7 +107,9 @@ final class AlertSilenceCommands {
         return FIELDS.answer(
                 request,
                 catalogue
-                        .list(AlertSilence.KIND, catalogue.project(request.project()).id())
+                        .list(
+                                AlertSilence.KIND,
+                                catalogue.project(request.project()).id())
                         .stream()
                         .map(silence -> new Row(silence, silence.state(now))),
                 AlertSilenceCommands::json);

@@ -90,7 +90,8 @@ public final class AlertStateTracker {
         return new Step(alerts, changes);
     }
 
-    private static Alert holding(AlertOrigin origin, Alert last, AlertMatch finding, List<AlertSilence> silences, long millis) {
+    private static Alert holding(
+            AlertOrigin origin, Alert last, AlertMatch finding, List<AlertSilence> silences, long millis) {
         boolean waits = last.status().equals(PENDING) && origin.forMs() > Math.max(0, millis - last.startedMs());
         boolean isNotified = last.status().equals(FIRING) && last.suppressed() == null;
         if (waits || isNotified) {

@@ -1,8 +1,8 @@
 package io.synap.analysis.notification;
 
 import io.synap.analysis.store.AlertCounters;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;

@@ -21,7 +21,8 @@ record NotificationChannel(
         int attemptsMax,
         long backoffMs,
         long createdMs) {
-    static final MetadataStore.Kind<NotificationChannel> KIND = new MetadataStore.Kind<>("channel", NotificationChannel.class);
+    static final MetadataStore.Kind<NotificationChannel> KIND =
+            new MetadataStore.Kind<>("channel", NotificationChannel.class);
     static final String ROOM = "room";
     static final String WEBHOOK = "webhook";
     static final String EMAIL = "email";

@@ -1,16 +1,16 @@
 package io.synap.analysis.notification;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomSettings;
@@ -39,8 +39,15 @@ final class NotificationChannelCommands {
             + " dead_letters_dropped:integer last_attempt_ms?:integer last_error?:string";
 
     /** The type of channel that takes each argument. */
-    private static final Map<String, String> TYPES =
-            Map.of("room", NotificationChannel.ROOM, "url", NotificationChannel.WEBHOOK, "secret", NotificationChannel.WEBHOOK, "to", NotificationChannel.EMAIL);
+    private static final Map<String, String> TYPES = Map.of(
+            "room",
+            NotificationChannel.ROOM,
+            "url",
+            NotificationChannel.WEBHOOK,
+            "secret",
+            NotificationChannel.WEBHOOK,
+            "to",
+            NotificationChannel.EMAIL);
 
     private static final ListQuerySchema<NotificationChannel> FIELDS = ListQuerySchema.of("id", NotificationChannel::id)
             .text("type", NotificationChannel::type)
@@ -48,13 +55,15 @@ final class NotificationChannelCommands {
             .searching("id");
 
     private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_channel", ProjectPermission.CONFIGURE, "Creates a channel for the notifications of alerts.")
+                    "logs.create_channel",
+                    ProjectPermission.CONFIGURE,
+                    "Creates a channel for the notifications of alerts.")
             .at("POST", ALL)
             .takes(NAMED + " type:string" + SETTINGS)
             .answers(SHOWN + " secret?:string")
             .status(201);
-    private static final LogCommand LIST =
-            FIELDS.declare(LogCommand.of("logs.list_channels", ProjectPermission.READ, "Lists the channels of a project.")
+    private static final LogCommand LIST = FIELDS.declare(
+            LogCommand.of("logs.list_channels", ProjectPermission.READ, "Lists the channels of a project.")
                     .at("GET", ALL)
                     .takes("project:string"));
     private static final LogCommand GET = LogCommand.of(
@@ -63,12 +72,16 @@ final class NotificationChannelCommands {
             .takes(NAMED)
             .answers(SHOWN);
     private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_channel", ProjectPermission.CONFIGURE, "Changes those settings of a channel that are given.")
+                    "logs.update_channel",
+                    ProjectPermission.CONFIGURE,
+                    "Changes those settings of a channel that are given.")
             .at("PUT", ONE)
             .takes(NAMED + SETTINGS)
             .answers(SHOWN);
     private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_channel", ProjectPermission.CONFIGURE, "Deletes a channel that no rule uses, with its queue.")
+                    "logs.delete_channel",
+                    ProjectPermission.CONFIGURE,
+                    "Deletes a channel that no rule uses, with its queue.")
             .at("DELETE", ONE)
             .takes(NAMED)
             .answers("id:string deleted:boolean");
@@ -80,7 +93,8 @@ final class NotificationChannelCommands {
     private final NotificationDispatcher channels;
     private final BiFunction<String, String, List<String>> users;
 
-    NotificationChannelCommands(LogProjectStore store, NotificationDispatcher channels, BiFunction<String, String, List<String>> users) {
+    NotificationChannelCommands(
+            LogProjectStore store, NotificationDispatcher channels, BiFunction<String, String, List<String>> users) {
         this.store = store;
         this.catalogue = store.catalogue();
         this.channels = channels;
@@ -93,7 +107,9 @@ final class NotificationChannelCommands {
                 Map.entry(LIST, this::list),
                 Map.entry(GET, request -> LogCommandReply.of(json(named(request)))),
                 Map.entry(
-                        UPDATE, request -> catalogue.exclusively(() -> LogCommandReply.of(json(save(named(request), request))))),
+                        UPDATE,
+                        request ->
+                                catalogue.exclusively(() -> LogCommandReply.of(json(save(named(request), request))))),
                 Map.entry(DELETE, request -> catalogue.exclusively(() -> delete(named(request)))));
     }
 
@@ -103,15 +119,18 @@ final class NotificationChannelCommands {
 
     private LogCommandReply create(LogCommandRequest request) {
         String id = LogProjectStore.checkId("channel", request.text("id"));
-        AlertArgumentParser.checkFree(catalogue, NotificationChannel.KIND, request.project(), id, CHANNELS_MAX, ALL_CHANNELS_MAX);
+        AlertArgumentParser.checkFree(
+                catalogue, NotificationChannel.KIND, request.project(), id, CHANNELS_MAX, ALL_CHANNELS_MAX);
         String type = request.text("type");
         if (!TYPES.containsValue(type)) {
             throw LogCommandRequest.invalid("type must be room, webhook or email");
         }
-        String secret = type.equals(NotificationChannel.WEBHOOK) && !request.has("secret") ? WebhookSignature.newSecret() : "";
+        String secret =
+                type.equals(NotificationChannel.WEBHOOK) && !request.has("secret") ? WebhookSignature.newSecret() : "";
         long now = store.clock().millis();
-        ObjectNode json = json(
-                save(new NotificationChannel(request.project(), id, type, "", "", secret, List.of(), 12, 5_000, now), request));
+        ObjectNode json = json(save(
+                new NotificationChannel(request.project(), id, type, "", "", secret, List.of(), 12, 5_000, now),
+                request));
         return LogCommandReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 

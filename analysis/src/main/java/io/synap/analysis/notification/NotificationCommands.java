@@ -1,7 +1,7 @@
 package io.synap.analysis.notification;
 
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.store.LogProjectStore;
 import java.util.HashMap;
 import java.util.List;
@@ -27,7 +27,8 @@ public final class NotificationCommands {
     /** @param users gives the ids of the rules of a project that notify a channel */
     public static Map<LogCommand, LogCommandHandler> handlers(
             LogProjectStore store, NotificationDispatcher channels, BiFunction<String, String, List<String>> users) {
-        Map<LogCommand, LogCommandHandler> all = new HashMap<>(new NotificationChannelCommands(store, channels, users).handlers());
+        Map<LogCommand, LogCommandHandler> all =
+                new HashMap<>(new NotificationChannelCommands(store, channels, users).handlers());
         all.putAll(new NotificationDeliveryCommands(store, channels).handlers());
         all.putAll(new AlertSilenceCommands(store).handlers());
         all.put(AlertHistory.LIST, request -> AlertHistory.list(store.rooms(request.project()), request));

@@ -2,15 +2,15 @@ package io.synap.analysis.notification;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.DeadLetterFilter;
@@ -58,21 +58,27 @@ final class NotificationDeliveryCommands {
             .orderedBy("died_ms", true);
 
     private static final LogCommand TEST = LogCommand.of(
-                    "logs.test_channel", ProjectPermission.CONFIGURE, "Sends a notification to a channel, with one attempt.")
+                    "logs.test_channel",
+                    ProjectPermission.CONFIGURE,
+                    "Sends a notification to a channel, with one attempt.")
             .at("POST", NotificationChannelCommands.ONE + "/test")
             .takes(NotificationChannelCommands.NAMED)
             .answers("id:string status:string error?:string");
-    private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_dead_notifications", ProjectPermission.READ, "Lists what a channel has not delivered.")
-                    .at("GET", DEAD)
-                    .takes(NotificationChannelCommands.NAMED));
+    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
+                    "logs.list_dead_notifications", ProjectPermission.READ, "Lists what a channel has not delivered.")
+            .at("GET", DEAD)
+            .takes(NotificationChannelCommands.NAMED));
     private static final LogCommand REDRIVE = LogCommand.of(
-                    "logs.redrive_notifications", ProjectPermission.CONFIGURE, "Sends the dead letters of a channel again.")
+                    "logs.redrive_notifications",
+                    ProjectPermission.CONFIGURE,
+                    "Sends the dead letters of a channel again.")
             .at("POST", DEAD + "/redrive")
             .takes(NotificationChannelCommands.NAMED + " message_ids?:array")
             .answers("count:integer");
     private static final LogCommand PURGE = LogCommand.of(
-                    "logs.purge_dead_notifications", ProjectPermission.CONFIGURE, "Deletes the dead letters of a channel.")
+                    "logs.purge_dead_notifications",
+                    ProjectPermission.CONFIGURE,
+                    "Deletes the dead letters of a channel.")
             .at("DELETE", DEAD)
             .takes(NotificationChannelCommands.NAMED)
             .answers("count:integer");
@@ -110,13 +116,15 @@ final class NotificationDeliveryCommands {
         long now = store.clock().millis();
         AlertOrigin origin = new AlertOrigin(
                 channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);
-        AlertTransition change =
-                new AlertTransition(AlertStateTracker.FIRING, new TreeMap<>(), 1, "This is a test. No rule has fired.", "", now, null);
-        AlertNotification example =
-                AlertTransitionBatch.of(now, origin, List.of(change), 0).notification().orElseThrow();
+        AlertTransition change = new AlertTransition(
+                AlertStateTracker.FIRING, new TreeMap<>(), 1, "This is a test. No rule has fired.", "", now, null);
+        AlertNotification example = AlertTransitionBatch.of(now, origin, List.of(change), 0)
+                .notification()
+                .orElseThrow();
         long messageId = queues.publish(
                         channel.queue(),
-                        SnakeCaseJson.write(new AlertNotification(example.id(), "alert.test", example.timestamp(), example.data())),
+                        SnakeCaseJson.write(
+                                new AlertNotification(example.id(), "alert.test", example.timestamp(), example.data())),
                         PublishOptions.none().maxDeliveries(1))
                 .messageId();
         ChannelDeliveryWorker deliveryWorker = channels.deliveryWorker(channel.project(), channel.id());

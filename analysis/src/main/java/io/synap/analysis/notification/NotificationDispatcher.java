@@ -1,9 +1,9 @@
 package io.synap.analysis.notification;
 
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Overflow;
@@ -40,7 +40,8 @@ public final class NotificationDispatcher {
         this.catalogue = store.catalogue();
         BlockingRooms<byte[]> rooms =
                 store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
-        this.sender = new NotificationSender(rooms::publish, store.settings().notifications(), outboundTransport, store.clock());
+        this.sender = new NotificationSender(
+                rooms::publish, store.settings().notifications(), outboundTransport, store.clock());
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
@@ -61,7 +62,8 @@ public final class NotificationDispatcher {
     private void wakeLanes() {
         catalogue
                 .list(NotificationChannel.KIND)
-                .forEach(channel -> deliveryWorker(channel.project(), channel.id()).wake());
+                .forEach(channel ->
+                        deliveryWorker(channel.project(), channel.id()).wake());
     }
 
     public synchronized void stop() {
@@ -141,7 +143,8 @@ public final class NotificationDispatcher {
 
     /** Creates the queue of a channel again if a client has deleted it. */
     void restoreQueue(String project, String id) {
-        if (!ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queue(project, id)))) {
+        if (!ProjectRooms.unless(
+                ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queue(project, id)))) {
             var _ = catalogue.exclusively(() -> {
                 catalogue.find(NotificationChannel.KIND, project, id).ifPresent(this::save);
                 return true;
@@ -168,6 +171,7 @@ public final class NotificationDispatcher {
             idle.close();
             return idle;
         }
-        return deliveryWorkers.computeIfAbsent(NotificationChannel.queue(project, id), queue -> new ChannelDeliveryWorker(store, sender, project, id));
+        return deliveryWorkers.computeIfAbsent(
+                NotificationChannel.queue(project, id), queue -> new ChannelDeliveryWorker(store, sender, project, id));
     }
 }

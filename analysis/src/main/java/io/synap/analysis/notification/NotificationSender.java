@@ -2,9 +2,9 @@ package io.synap.analysis.notification;
 
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.source.AllowedHosts;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.NotificationSettings;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.NewEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -32,11 +32,17 @@ final class NotificationSender {
     private final OutboundTransport outboundTransport;
 
     /** @param rooms publishes an event to a room */
-    NotificationSender(BiConsumer<String, NewEvent<byte[]>> rooms, NotificationSettings settings, OutboundTransport outboundTransport, Clock clock) {
+    NotificationSender(
+            BiConsumer<String, NewEvent<byte[]>> rooms,
+            NotificationSettings settings,
+            OutboundTransport outboundTransport,
+            Clock clock) {
         this.rooms = rooms;
         this.settings = settings;
         this.webhooks = new WebhookClient(
-                new AllowedHosts("logs.webhook_hosts", settings.hosts(), ErrorCode.CHANNEL_REFUSED), outboundTransport, clock);
+                new AllowedHosts("logs.webhook_hosts", settings.hosts(), ErrorCode.CHANNEL_REFUSED),
+                outboundTransport,
+                clock);
         this.outboundTransport = outboundTransport;
     }
 
@@ -83,7 +89,8 @@ final class NotificationSender {
                 webhooks.post(URI.create(channel.url()), channel.secret(), notification.id(), body, WAIT_MAX);
             case NotificationChannel.EMAIL ->
                 WebhookClient.await(
-                        outboundTransport.mail(notification.id(), channel.to(), notification.subject(), notification.text()),
+                        outboundTransport.mail(
+                                notification.id(), channel.to(), notification.subject(), notification.text()),
                         WAIT_MAX);
             default ->
                 rooms.accept(

@@ -34,8 +34,8 @@ public final class WebhookClient {
         return Optional.of(text)
                 .filter(each -> each.length() <= URL_CHARS_MAX)
                 .flatMap(AllowedHosts::url)
-                .orElseThrow(
-                        () -> LogCommandRequest.invalid("url must be like http://host:port/path or https://host/path, without a"
+                .orElseThrow(() -> LogCommandRequest.invalid(
+                        "url must be like http://host:port/path or https://host/path, without a"
                                 + " user, and have at most " + URL_CHARS_MAX + " characters"));
     }
 

@@ -31,7 +31,9 @@ final class AccessLogParser {
             return false;
         }
         entryBuilder.time(times.nanos(), times.isExact());
-        entryBuilder.level = line.charAt(status) == '5' ? LogEntryLevel.ERROR : line.charAt(status) == '4' ? LogEntryLevel.WARN : LogEntryLevel.INFO;
+        entryBuilder.level = line.charAt(status) == '5'
+                ? LogEntryLevel.ERROR
+                : line.charAt(status) == '4' ? LogEntryLevel.WARN : LogEntryLevel.INFO;
         entryBuilder.message = line.substring(close + 2);
         entryBuilder.fieldIfAny("host", client > 0 ? words[0] : "");
         entryBuilder.fieldIfAny("client", words[client]);

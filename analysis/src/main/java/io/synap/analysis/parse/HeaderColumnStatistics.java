@@ -97,7 +97,9 @@ final class HeaderColumnStatistics {
         if (line.is(0, Kind.TIME) || line.is(0, Kind.LEVEL)) {
             int end = line.end(0);
             evidentlySeparated +=
-                    SEPARATORS.indexOf(CharScanner.at(text, CharScanner.at(text, end) == ' ' ? end + 1 : end)) >= 0 ? 1 : 0;
+                    SEPARATORS.indexOf(CharScanner.at(text, CharScanner.at(text, end) == ' ' ? end + 1 : end)) >= 0
+                            ? 1
+                            : 0;
         }
     }
 
@@ -169,7 +171,8 @@ final class HeaderColumnStatistics {
             boolean isTagged = wordsMax == 0;
             boolean isTag = !isTagged && column.of(Kind.TAG) >= lines * MOST_FOR_TAGS;
             if (isTagged ? isMost(column.of(Kind.PUNCTUATION)) : accepts(index, header.columns(), isTag, hasLevel)) {
-                header = new LineHeaderLayout(' ', index + 1, isTag ? ':' : isMost(column.dashes) && index > 0 ? '-' : ' ');
+                header = new LineHeaderLayout(
+                        ' ', index + 1, isTag ? ':' : isMost(column.dashes) && index > 0 ? '-' : ' ');
                 hasLevel |= isMost(column.of(Kind.LEVEL));
                 wordsMax = isTagged || isTag ? 0 : hasLevel ? 1 : wordsMax;
             }

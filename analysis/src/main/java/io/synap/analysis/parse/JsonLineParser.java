@@ -21,7 +21,8 @@ final class JsonLineParser {
      *
      * @param takesMessage false if the builder has its message
      */
-    static boolean read(String text, int start, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+    static boolean read(
+            String text, int start, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
         if (CharScanner.at(text, start) != '{' || CharScanner.at(text, CharScanner.blanksEnd(text, start + 1)) != '"') {
             return false;
         }

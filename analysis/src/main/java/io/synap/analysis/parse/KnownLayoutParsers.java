@@ -15,7 +15,8 @@ final class KnownLayoutParsers {
     /** These lines of PostgreSQL belong to the one before them. */
     private static final KeywordSet DETAILS = new KeywordSet("detail hint query context location statement backtrace");
 
-    private static final List<LogEntryLevel> REDIS_LEVELS = List.of(LogEntryLevel.DEBUG, LogEntryLevel.DEBUG, LogEntryLevel.INFO, LogEntryLevel.WARN);
+    private static final List<LogEntryLevel> REDIS_LEVELS =
+            List.of(LogEntryLevel.DEBUG, LogEntryLevel.DEBUG, LogEntryLevel.INFO, LogEntryLevel.WARN);
 
     private KnownLayoutParsers() {}
 
@@ -80,7 +81,8 @@ final class KnownLayoutParsers {
     /** {@code 31:M 01 Mar 2026 10:00:00.123 * message} */
     static boolean redis(String line, LogEntryBuilder entryBuilder, TimestampParser times) {
         int colon = CharScanner.digitsEnd(line, 0);
-        boolean hasRole = colon > 0 && CharScanner.at(line, colon) == ':' && CharScanner.isUpper(CharScanner.at(line, colon + 1));
+        boolean hasRole =
+                colon > 0 && CharScanner.at(line, colon) == ':' && CharScanner.isUpper(CharScanner.at(line, colon + 1));
         int end = hasRole && CharScanner.at(line, colon + 2) == ' ' ? times.scan(line, colon + 3) : -1;
         int mark = end < 0 || CharScanner.at(line, end + 2) > ' ' ? -1 : ".-*#".indexOf(CharScanner.at(line, end + 1));
         if (mark < 0) {
@@ -144,7 +146,8 @@ final class KnownLayoutParsers {
         entryBuilder.format = entryBuilder.format.equals(LineHeaderLayout.FORMAT) ? "jul" : entryBuilder.format;
         entryBuilder.level = level;
         entryBuilder.logger = entryBuilder.message.substring(0, loggerEnd);
-        entryBuilder.fieldIfAny("method", entryBuilder.message.substring(loggerEnd).strip());
+        entryBuilder.fieldIfAny(
+                "method", entryBuilder.message.substring(loggerEnd).strip());
         entryBuilder.message = line.substring(CharScanner.blanksEnd(line, end + 1));
         return true;
     }
@@ -242,14 +245,18 @@ final class KnownLayoutParsers {
                 return false;
             }
             line.applyTo(entryBuilder, 1);
-            entryBuilder.field("pid", text.substring(line.start(process) + 1, CharScanner.digitsEnd(text, line.start(process) + 1)));
+            entryBuilder.field(
+                    "pid",
+                    text.substring(line.start(process) + 1, CharScanner.digitsEnd(text, line.start(process) + 1)));
             int at = text.indexOf('@', line.start(i - 1), line.end(i - 1));
             if (at >= 0) {
                 entryBuilder.fieldIfAny("user", text.substring(line.start(i - 1), at));
                 entryBuilder.fieldIfAny("database", text.substring(at + 1, line.end(i - 1)));
             }
             entryBuilder.level(level);
-            entryBuilder.detail = level == LogEntryLevel.UNKNOWN ? text.substring(start, colon).toLowerCase(Locale.ROOT) : "";
+            entryBuilder.detail = level == LogEntryLevel.UNKNOWN
+                    ? text.substring(start, colon).toLowerCase(Locale.ROOT)
+                    : "";
             return end(line, i, "postgresql", entryBuilder);
         }
         return false;

@@ -151,7 +151,8 @@ final class LineColumnSplitter {
             char each = line.charAt(i);
             if (each == '.') {
                 found |= i + 2 < to && CharScanner.isUpper(line.charAt(i + 1));
-            } else if (!CharScanner.isLetter(each) && (i == from || !(CharScanner.isDigit(each) || each == '$' || each == '_'))) {
+            } else if (!CharScanner.isLetter(each)
+                    && (i == from || !(CharScanner.isDigit(each) || each == '$' || each == '_'))) {
                 return false;
             }
         }

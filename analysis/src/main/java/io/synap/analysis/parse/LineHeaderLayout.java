@@ -44,7 +44,8 @@ record LineHeaderLayout(char separator, int columns, char closing) {
         entryBuilder.message = line.rest(count - 1);
         if (closing != ' ' && closing == separator && line.has(count)) {
             entryBuilder.message = line.text(count);
-            entryBuilder.logger = line.has(count + 1) && line.isClass(count + 1) ? line.text(count + 1) : entryBuilder.logger;
+            entryBuilder.logger =
+                    line.has(count + 1) && line.isClass(count + 1) ? line.text(count + 1) : entryBuilder.logger;
         }
     }
 

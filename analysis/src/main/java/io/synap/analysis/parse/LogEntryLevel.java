@@ -39,7 +39,9 @@ public enum LogEntryLevel {
         // OpenTelemetry has WARN2, and Go's slog has WARN+2.
         int letters = CharScanner.lettersEnd(word, 0);
         int digits = word.startsWith("+", letters) || word.startsWith("-", letters) ? letters + 1 : letters;
-        return letters > 1 && CharScanner.digitsEnd(word, digits) == end ? ofWord(word, 0, letters) : ofWord(word, 0, end);
+        return letters > 1 && CharScanner.digitsEnd(word, digits) == end
+                ? ofWord(word, 0, letters)
+                : ofWord(word, 0, end);
     }
 
     static LogEntryLevel ofSyslog(int severity) {

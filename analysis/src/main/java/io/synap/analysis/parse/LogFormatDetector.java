@@ -89,7 +89,8 @@ final class LogFormatDetector {
             columns.reset(entryBuilder.message, ' ');
             readHeader(entryBuilder.headerKey, entryBuilder);
         }
-        if (entryBuilder.level == LogEntryLevel.UNKNOWN && "[DEFINTW".indexOf(CharScanner.at(entryBuilder.message, 0)) >= 0) {
+        if (entryBuilder.level == LogEntryLevel.UNKNOWN
+                && "[DEFINTW".indexOf(CharScanner.at(entryBuilder.message, 0)) >= 0) {
             columns.reset(entryBuilder.message, ' ');
             columns.applyTo(entryBuilder, columns.is(0, Kind.LEVEL) && columns.isEvident(0) ? 1 : 0);
         }
@@ -117,7 +118,8 @@ final class LogFormatDetector {
     }
 
     private boolean readFields(LogEntryBuilder entryBuilder) {
-        return JsonLineParser.read(entryBuilder.message, 0, entryBuilder, times, true) || LogfmtParser.read(entryBuilder.message, 0, entryBuilder, times, true);
+        return JsonLineParser.read(entryBuilder.message, 0, entryBuilder, times, true)
+                || LogfmtParser.read(entryBuilder.message, 0, entryBuilder, times, true);
     }
 
     /** Whether the message has a known format. If not, the columns are its own. */

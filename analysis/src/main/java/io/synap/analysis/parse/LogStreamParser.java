@@ -82,7 +82,8 @@ public final class LogStreamParser {
             } else if (continues && MultilineDetector.isJavaFrame(text)) {
                 joinException(started, thrown, i);
                 thrown = -1;
-            } else if (MultilineDetector.namesException(text) && (thrown < 0 || text.startsWith("Exception in thread "))) {
+            } else if (MultilineDetector.namesException(text)
+                    && (thrown < 0 || text.startsWith("Exception in thread "))) {
                 thrown = started.size() - 1;
             }
         }
@@ -141,7 +142,8 @@ public final class LogStreamParser {
         boolean isPartial = entryBuilder.isPartial;
         boolean mayContinue = entries.isStarted() && !whole;
         // The message of JSON is no line: it can look like a stack trace, or be empty.
-        boolean continues = !whole && entries.continues(entryBuilder.format.equals(JsonLineParser.FORMAT) ? "{}" : entryBuilder.message);
+        boolean continues = !whole
+                && entries.continues(entryBuilder.format.equals(JsonLineParser.FORMAT) ? "{}" : entryBuilder.message);
         if (!continues) {
             formats.read(entryBuilder);
             continues = mayContinue && !entryBuilder.detail.isEmpty();

@@ -10,7 +10,8 @@ final class LogfmtParser {
      *
      * @param takesMessage false if the builder has its message
      */
-    static boolean read(String text, int start, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+    static boolean read(
+            String text, int start, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
         if (equalsAt(text, start) < 0) {
             return false;
         }

@@ -97,11 +97,14 @@ public final class MultilineDetector {
     /** The level of a message that starts a stack trace, or starts as "error: …" does. */
     static LogEntryLevel levelOfFailure(String line) {
         int end = CharScanner.lettersEnd(line, 0);
-        LogEntryLevel named = end > 1 && line.startsWith(": ", end) ? LogEntryLevel.ofWord(line, 0, end) : LogEntryLevel.UNKNOWN;
+        LogEntryLevel named =
+                end > 1 && line.startsWith(": ", end) ? LogEntryLevel.ofWord(line, 0, end) : LogEntryLevel.UNKNOWN;
         if (named.compareTo(LogEntryLevel.WARN) >= 0) {
             return named;
         }
-        return isPanic(line) || line.startsWith("Traceback (") || namesException(line) ? LogEntryLevel.ERROR : LogEntryLevel.UNKNOWN;
+        return isPanic(line) || line.startsWith("Traceback (") || namesException(line)
+                ? LogEntryLevel.ERROR
+                : LogEntryLevel.UNKNOWN;
     }
 
     /** Whether the line has an exception and the start of its message. */

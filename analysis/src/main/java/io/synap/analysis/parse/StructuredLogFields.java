@@ -145,14 +145,16 @@ final class StructuredLogFields {
     }
 
     /** False if the value does not suit its role. */
-    private static boolean applyField(Found field, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+    private static boolean applyField(
+            Found field, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
         String value = field.value;
         switch (field.known.role) {
             case MESSAGE -> {
                 if (takesMessage) {
                     boolean wraps = field.known.name.equals(WRAPPED);
                     entryBuilder.isPartial = wraps && isSplit(value);
-                    entryBuilder.message = CharScanner.withoutColours(CharScanner.firstLine(wraps ? value : value.stripLeading()));
+                    entryBuilder.message =
+                            CharScanner.withoutColours(CharScanner.firstLine(wraps ? value : value.stripLeading()));
                 }
                 return takesMessage;
             }

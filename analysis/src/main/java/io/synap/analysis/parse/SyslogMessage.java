@@ -37,8 +37,9 @@ public record SyslogMessage(
     /** A message that starts with a priority or a version. Its time, if it has one, is the last that was scanned. */
     static @Nullable SyslogMessage ofProtocol(String text, TimestampParser times) {
         int close = CharScanner.at(text, 0) == '<' ? CharScanner.digitsEnd(text, 1) : 0;
-        int priority =
-                close > 1 && close <= 4 && CharScanner.at(text, close) == '>' ? Integer.parseInt(text, 1, close, 10) : -1;
+        int priority = close > 1 && close <= 4 && CharScanner.at(text, close) == '>'
+                ? Integer.parseInt(text, 1, close, 10)
+                : -1;
         if (priority > PRIORITY_MAX) {
             return null;
         }
@@ -49,7 +50,8 @@ public record SyslogMessage(
         }
         // Cisco numbers its messages, and such a number is not the name of a program.
         int numberEnd = CharScanner.digitsEnd(text, start);
-        start = CharScanner.blanksEnd(text, numberEnd > start && text.startsWith(": ", numberEnd) ? numberEnd + 1 : start);
+        start = CharScanner.blanksEnd(
+                text, numberEnd > start && text.startsWith(": ", numberEnd) ? numberEnd + 1 : start);
         int timeEnd = times.scan(text, start);
         String time = timeEnd < 0 ? "" : text.substring(start, timeEnd);
         int next = timeEnd < 0 ? start : CharScanner.blanksEnd(text, CharScanner.wordEnd(text, timeEnd));
@@ -74,7 +76,8 @@ public record SyslogMessage(
             return null;
         }
         String host = text.substring(timeEnd + 1, hostEnd);
-        SyslogMessage syslog = withTag(text, -1, text.substring(0, timeEnd), host, CharScanner.blanksEnd(text, hostEnd));
+        SyslogMessage syslog =
+                withTag(text, -1, text.substring(0, timeEnd), host, CharScanner.blanksEnd(text, hostEnd));
         // Many programs write a time in UTC, and then a message such as "connection failed: reset".
         boolean isOfDaemon = !isIso || (times.isExact() && text.charAt(timeEnd - 1) != 'Z');
         return !syslog.processId.isEmpty() || (isOfDaemon && !syslog.app.isEmpty()) || host.equals(knownHost)
@@ -88,7 +91,10 @@ public record SyslogMessage(
         while (isOfHost(CharScanner.at(text, end))) {
             end++;
         }
-        return end > start && end - start <= NAME_CHARS_MAX && CharScanner.at(text, end) == ' ' && text.charAt(end - 1) != ':'
+        return end > start
+                        && end - start <= NAME_CHARS_MAX
+                        && CharScanner.at(text, end) == ' '
+                        && text.charAt(end - 1) != ':'
                 ? end
                 : start;
     }
@@ -136,7 +142,8 @@ public record SyslogMessage(
         Map<String, String> data = new LinkedHashMap<>();
         int end = CharScanner.at(text, next) == '-' ? next + 1 : readData(text, next, data);
         String message = end == next ? text.substring(next) : rest(text, end);
-        return new SyslogMessage(priority, hasTime ? parts[0] : "", parts[1], parts[2], parts[3], parts[4], data, message);
+        return new SyslogMessage(
+                priority, hasTime ? parts[0] : "", parts[1], parts[2], parts[3], parts[4], data, message);
     }
 
     /** Returns the end of the last complete element; the rest counts as the message. */

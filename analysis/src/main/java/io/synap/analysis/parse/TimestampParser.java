@@ -48,9 +48,10 @@ public final class TimestampParser {
     private static final long SECONDS_END = 9_214_646_400L;
 
     /** CST and IST each name several zones, so they have no offset. */
-    private static final KeywordSet ZONE_NAMES = new KeywordSet("cst ist, z ut utc gmt wet, cet met mez bst west wat, cest mest"
-            + " mesz eet sast, eest msk, hkt sgt awst, jst kst, aest, aedt, nzst, nzdt, brt adt, edt, est cdt, mdt, mst"
-            + " pdt, pst akdt, akst, hst");
+    private static final KeywordSet ZONE_NAMES =
+            new KeywordSet("cst ist, z ut utc gmt wet, cet met mez bst west wat, cest mest mesz eet sast, eest msk,"
+                    + " hkt sgt awst, jst kst, aest, aedt, nzst, nzdt, brt adt, edt, est cdt, mdt, mst pdt, pst akdt,"
+                    + " akst, hst");
 
     private static final int[] ZONE_HOURS = {NONE, 0, 1, 2, 3, 8, 9, 10, 11, 12, 13, -3, -4, -5, -6, -7, -8, -9, -10};
 
@@ -375,7 +376,9 @@ public final class TimestampParser {
         fraction();
         int half = next + (peek() == ' ' ? 1 : 0);
         boolean isAfternoon = text.startsWith("PM", half);
-        if ((isAfternoon || text.startsWith("AM", half)) && hour <= 12 && CharScanner.lettersEnd(text, half) == half + 2) {
+        if ((isAfternoon || text.startsWith("AM", half))
+                && hour <= 12
+                && CharScanner.lettersEnd(text, half) == half + 2) {
             hour = hour % 12 + (isAfternoon ? 12 : 0);
             next = half + 2;
         }

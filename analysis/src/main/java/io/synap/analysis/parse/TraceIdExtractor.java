@@ -78,10 +78,13 @@ final class TraceIdExtractor {
         int start = valueStart(line, suffix + 2);
         int end = CharScanner.hexEnd(line, start);
         // A UUID has dashes.
-        while (CharScanner.at(line, end) == '-' && CharScanner.hexEnd(line, end + 1) > end + 1 && end - start < TRACE_CHARS) {
+        while (CharScanner.at(line, end) == '-'
+                && CharScanner.hexEnd(line, end + 1) > end + 1
+                && end - start < TRACE_CHARS) {
             end = CharScanner.hexEnd(line, end + 1);
         }
-        boolean isId = start > suffix + 2 && end - start >= ID_CHARS_MIN && !CharScanner.isLetter(CharScanner.at(line, end));
+        boolean isId =
+                start > suffix + 2 && end - start >= ID_CHARS_MIN && !CharScanner.isLetter(CharScanner.at(line, end));
         return isId ? id(line.substring(start, end)) : "";
     }
 

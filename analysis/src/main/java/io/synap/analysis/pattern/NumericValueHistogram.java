@@ -91,7 +91,8 @@ final class NumericValueHistogram {
         Unit unit = digitCount == 0 || digitCount > DIGITS_MAX ? null : unit(value, next);
         return unit == null
                 ? null
-                : new NumericVariableValue((isNegative ? -digits : digits) * unit.factor() / Math.max(1, divisor), unit.base());
+                : new NumericVariableValue(
+                        (isNegative ? -digits : digits) * unit.factor() / Math.max(1, divisor), unit.base());
     }
 
     private static @Nullable Unit unit(String value, int from) {

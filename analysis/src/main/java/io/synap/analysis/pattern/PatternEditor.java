@@ -23,7 +23,8 @@ final class PatternEditor {
 
     PatternEditor(TrackedPatternTable trackedPatterns) {
         this.trackedPatterns = trackedPatterns;
-        this.edited = trackedPatterns.all().stream().filter(TrackedPattern::isEdited).toList();
+        this.edited =
+                trackedPatterns.all().stream().filter(TrackedPattern::isEdited).toList();
     }
 
     void apply(PatternEdit edit) {
@@ -41,7 +42,10 @@ final class PatternEditor {
                                 edits.splitVariable())));
             case MERGE -> merge(trackedPattern, edit.ids());
             case UNDO_MERGE -> {
-                require(edits.inMerge(), trackedPattern, "was not merged by a user; name the variable at which to split it");
+                require(
+                        edits.inMerge(),
+                        trackedPattern,
+                        "was not merged by a user; name the variable at which to split it");
                 merge(parts(trackedPattern), "", "");
             }
             case SPLIT -> split(trackedPattern, edit.variable());
@@ -60,7 +64,8 @@ final class PatternEditor {
                     .orElseThrow(() -> StoredPatternReader.notFound(id));
         }
         return trackedPattern.edits().inMerge()
-                ? Objects.requireNonNull(trackedPatterns.get(HashArrays.ofId(trackedPattern.edits().mergedInto())))
+                ? Objects.requireNonNull(trackedPatterns.get(
+                        HashArrays.ofId(trackedPattern.edits().mergedInto())))
                 : trackedPattern;
     }
 
@@ -82,7 +87,8 @@ final class PatternEditor {
                     ErrorCode.LIMIT_REACHED, "a merged pattern has at most " + PatternEdit.PARTS_MAX + " parts");
         }
         parts.forEach(each -> require(each.edits().splitVariable() == 0, each, "is split; undo that first"));
-        String template = TokenizedTemplate.commonTemplate(parts.stream().map(TrackedPattern::pieces).toList());
+        String template = TokenizedTemplate.commonTemplate(
+                parts.stream().map(TrackedPattern::pieces).toList());
         merge(List.copyOf(parts), HashArrays.toId(first.id), template);
     }
 
@@ -95,9 +101,18 @@ final class PatternEditor {
     private void split(TrackedPattern trackedPattern, int variable) {
         int variables = Long.bitCount(TokenizedTemplate.variables(trackedPattern.pieces()));
         int before = trackedPattern.edits().splitVariable();
-        require(!trackedPattern.edits().inMerge(), trackedPattern, "is merged; undo that first, by a split without a variable");
-        require(before == 0 || before == variable, trackedPattern, "is split at variable " + before + "; undo that first");
-        require(variable >= 1 && variable <= variables, trackedPattern, "has no variable " + variable + "; it has " + variables);
+        require(
+                !trackedPattern.edits().inMerge(),
+                trackedPattern,
+                "is merged; undo that first, by a split without a variable");
+        require(
+                before == 0 || before == variable,
+                trackedPattern,
+                "is split at variable " + before + "; undo that first");
+        require(
+                variable >= 1 && variable <= variables,
+                trackedPattern,
+                "has no variable " + variable + "; it has " + variables);
         set(Map.of(trackedPattern, trackedPattern.edits().split(variable)));
     }
 

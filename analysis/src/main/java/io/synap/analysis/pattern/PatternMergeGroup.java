@@ -237,7 +237,8 @@ final class PatternMergeGroup {
     }
 
     /** Whether each of the positions is known to be a variable, or has enough different words. */
-    private static boolean varies(List<LogPattern> group, long positions, int constants, VariableContextHints contexts) {
+    private static boolean varies(
+            List<LogPattern> group, long positions, int constants, VariableContextHints contexts) {
         int[] tokens = group.getFirst().tokens();
         int open = 0;
         int fewest = Integer.MAX_VALUE;

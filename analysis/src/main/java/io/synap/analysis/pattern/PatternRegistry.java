@@ -96,7 +96,9 @@ public final class PatternRegistry {
         open.statistics.add(timeMillis, receivedMillis, level, body);
         open.statistics.addValues(tokens, hasValues ? open.variables : 0);
         tokens.release();
-        if (!formerId.isEmpty() && !formerId.equals(open.mined.id()) && trackedPatterns.get(HashArrays.ofId(formerId)) == null) {
+        if (!formerId.isEmpty()
+                && !formerId.equals(open.mined.id())
+                && trackedPatterns.get(HashArrays.ofId(formerId)) == null) {
             trackedPattern.replaces(HashArrays.ofId(formerId));
         }
         long count = open.statistics.count();

@@ -29,6 +29,7 @@ public record SampledPattern(PatternSummary summary, List<String> ids, Supplier<
         return new SampledPattern(
                 summary,
                 List.copyOf(ids),
-                () -> PatternStatistics.decompress(first.whole().get().statistics()).firstExample());
+                () -> PatternStatistics.decompress(first.whole().get().statistics())
+                        .firstExample());
     }
 }

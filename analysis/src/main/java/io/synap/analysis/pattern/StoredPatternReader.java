@@ -1,8 +1,8 @@
 package io.synap.analysis.pattern;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.RoomEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -70,7 +70,8 @@ public final class StoredPatternReader {
 
     static SynapException notFound(String id) {
         return new SynapException(
-                ErrorCode.PATTERN_NOT_FOUND, "no pattern has the id '" + PatternStrings.cut(id, 0, id.length(), 64) + "'");
+                ErrorCode.PATTERN_NOT_FOUND,
+                "no pattern has the id '" + PatternStrings.cut(id, 0, id.length(), 64) + "'");
     }
 
     /** All patterns. One that changes during the reading can appear again later, and then that form counts. */
@@ -102,7 +103,8 @@ public final class StoredPatternReader {
                 .map(each -> new PatternActivity(
                         PatternSummary.of(List.of(each.head())),
                         PatternStatistics.decompress(each.statistics()).timeline().stream()
-                                .map(bucket -> new PatternActivity.Span(bucket.startMs(), bucket.widthMs(), bucket.count()))
+                                .map(bucket ->
+                                        new PatternActivity.Span(bucket.startMs(), bucket.widthMs(), bucket.count()))
                                 .toList()));
     }
 
@@ -184,7 +186,10 @@ public final class StoredPatternReader {
             PatternStatistics statistics = PatternStatistics.decompress(each.statistics());
             sum.addCounts(statistics);
             shown.add(new Part(
-                    head.id(), TokenizedTemplate.template(head.pieces()), head.count(), statistics.variables(head.pieces())));
+                    head.id(),
+                    TokenizedTemplate.template(head.pieces()),
+                    head.count(),
+                    statistics.variables(head.pieces())));
         }
         Set<String> formerIds = ids(parts);
         formerIds.remove(json.path("id").asText());

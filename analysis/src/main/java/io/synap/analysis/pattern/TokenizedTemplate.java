@@ -28,7 +28,9 @@ final class TokenizedTemplate {
         for (int position = 0, from = 0; from < pieces.length(); position++) {
             int found = pieces.indexOf('\n', from);
             int end = found < 0 ? pieces.length() : found;
-            variables |= pieces.startsWith(MessageTokens.PLACEHOLDER, end - MessageTokens.PLACEHOLDER.length()) ? 1L << position : 0;
+            variables |= pieces.startsWith(MessageTokens.PLACEHOLDER, end - MessageTokens.PLACEHOLDER.length())
+                    ? 1L << position
+                    : 0;
             from = end + 1;
         }
         return variables;
@@ -46,8 +48,10 @@ final class TokenizedTemplate {
 
     /** The tokens that these have in common, with a placeholder for each gap. If they have no word in common, the first one. */
     static String commonTemplate(List<String> patterns) {
-        String[] common =
-                patterns.stream().map(TokenizedTemplate::split).reduce(TokenizedTemplate::common).orElseThrow();
+        String[] common = patterns.stream()
+                .map(TokenizedTemplate::split)
+                .reduce(TokenizedTemplate::common)
+                .orElseThrow();
         String template = String.join("", common).strip();
         return template.codePoints().anyMatch(Character::isLetter) ? template : template(patterns.getFirst());
     }

@@ -197,7 +197,9 @@ final class TrackedPattern {
         return FIXED_BYTES
                 + formerIds.length * Long.BYTES
                 + (pattern == null ? PatternStrings.bytes(pieces) + PatternStrings.bytes(splitFrom) : 0)
-                + (isEdited() ? 100 + PatternStrings.bytes(edits.name()) + PatternStrings.bytes(edits.mergedTemplate()) : 0)
+                + (isEdited()
+                        ? 100 + PatternStrings.bytes(edits.name()) + PatternStrings.bytes(edits.mergedTemplate())
+                        : 0)
                 + (open == null ? closed.length : OPEN_BYTES + pieces.length() + open.statistics.bytes());
     }
 }

@@ -52,7 +52,9 @@ final class TrackedPatternTable {
         byId.put(trackedPattern.id, trackedPattern);
         trackedPattern.isStored |= removed.remove(trackedPattern.id);
         if (!trackedPattern.splitFrom.isEmpty()) {
-            bySplitFrom.computeIfAbsent(trackedPattern.splitFrom, id -> new ArrayList<>()).add(trackedPattern);
+            bySplitFrom
+                    .computeIfAbsent(trackedPattern.splitFrom, id -> new ArrayList<>())
+                    .add(trackedPattern);
         }
         measure(trackedPattern);
         return trackedPattern;

@@ -54,7 +54,8 @@ final class VariableContextHints {
 
     /** Whether it is a word that looks like a value, or was one. */
     boolean isValue(int token) {
-        return MessageTokens.isValue(token) || (MessageTokens.isWord(token) && known.contains((long) MessageTokens.spelling(token)));
+        return MessageTokens.isValue(token)
+                || (MessageTokens.isWord(token) && known.contains((long) MessageTokens.spelling(token)));
     }
 
     /** Two such words at one position name different events, even if they look like values. */
@@ -75,7 +76,9 @@ final class VariableContextHints {
     }
 
     private static boolean hasContext(int[] tokens, int position) {
-        return position >= 2 && MessageTokens.isWord(tokens[position - 1]) && MessageTokens.isWord(tokens[position - 2]);
+        return position >= 2
+                && MessageTokens.isWord(tokens[position - 1])
+                && MessageTokens.isWord(tokens[position - 2]);
     }
 
     private static long context(int[] tokens, int position) {

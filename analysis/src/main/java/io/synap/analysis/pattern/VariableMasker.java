@@ -23,8 +23,10 @@ final class VariableMasker {
     private static final int JOINT = 8;
 
     private static final int[] KINDS = kinds();
-    private static final KeywordSet UNITS = new KeywordSet("b kb mb gb tb kib mib gib tib byte bytes ns us ms s sec secs %");
-    private static final KeywordSet ZONES = new KeywordSet("utc gmt cet cest est edt cst cdt mst mdt pst pdt bst ist jst am pm");
+    private static final KeywordSet UNITS =
+            new KeywordSet("b kb mb gb tb kib mib gib tib byte bytes ns us ms s sec secs %");
+    private static final KeywordSet ZONES =
+            new KeywordSet("utc gmt cet cest est edt cst cdt mst mdt pst pdt bst ist jst am pm");
     private static final KeywordSet FAILURES = new KeywordSet(
             "not cannot unable invalid error errors fail fails failed failure exception reason cause because");
 
@@ -363,7 +365,9 @@ final class VariableMasker {
         // A name such as Alice Smith is one word, so that it can vary at one position.
         while (isCapitalized(from) && at(last) == ' ' && isCapitalized(last + 1) && last - from < WORD_CHARS_MAX) {
             int next = withoutSentenceEnd(last + 1, runEnd(last + 1));
-            if (tokens.last(1) == ' ' || !isPlainWord(last + 1, next) || KeywordSet.DATES.contains(line, last + 1, next)) {
+            if (tokens.last(1) == ' '
+                    || !isPlainWord(last + 1, next)
+                    || KeywordSet.DATES.contains(line, last + 1, next)) {
                 break;
             }
             last = next;

@@ -19,7 +19,13 @@ final class VariableStatistics {
      * @param exact whether {@code top} has all values; otherwise its counts are lower bounds
      * @param numbers null unless most values are numbers
      */
-    record Shown(int index, long count, long distinct, boolean exact, List<Top> top, NumericValueHistogram.@Nullable Shown numbers) {}
+    record Shown(
+            int index,
+            long count,
+            long distinct,
+            boolean exact,
+            List<Top> top,
+            NumericValueHistogram.@Nullable Shown numbers) {}
 
     record Top(String value, long count) {}
 

@@ -2,23 +2,23 @@ package io.synap.analysis.patterncommand;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.classify.ErrorCategory;
 import io.synap.analysis.classify.CachingPatternClassifier;
 import io.synap.analysis.classify.CachingPatternClassifier.Classified;
+import io.synap.analysis.classify.ErrorCategory;
 import io.synap.analysis.classify.ErrorSeverity;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.pattern.PatternEdit;
 import io.synap.analysis.pattern.PatternSummary;
 import io.synap.analysis.pattern.StoredPatternReader;
-import io.synap.analysis.store.ProjectCheckpoint;
-import io.synap.analysis.store.WorkerControlEvent;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.ProjectCheckpoint;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.WorkerControlEvent;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import java.time.Duration;
@@ -62,7 +62,10 @@ public final class PatternCommands {
             .flag("merged", each -> each.summary().merged())
             .integer("split_variable", each -> each.summary().splitVariable())
             .text("split_from", each -> each.summary().splitFrom())
-            .ranked("category", ErrorCategory.TEXTS, each -> each.brief().category().text())
+            .ranked(
+                    "category",
+                    ErrorCategory.TEXTS,
+                    each -> each.brief().category().text())
             .ranked(
                     "class_severity",
                     ErrorSeverity.TEXTS,
@@ -71,12 +74,16 @@ public final class PatternCommands {
             .searching("template", "name")
             .orderedBy("count", true);
 
-    private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_patterns", ProjectPermission.READ, "Lists the patterns of a project, the most frequent first.")
-                    .at("GET", PATTERNS)
-                    .takes("project:string row_cursors?:boolean"));
+    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
+                    "logs.list_patterns",
+                    ProjectPermission.READ,
+                    "Lists the patterns of a project, the most frequent first.")
+            .at("GET", PATTERNS)
+            .takes("project:string row_cursors?:boolean"));
     private static final LogCommand GET = LogCommand.of(
-                    "logs.get_pattern", ProjectPermission.READ, "Shows a pattern with its timeline, examples and variables.")
+                    "logs.get_pattern",
+                    ProjectPermission.READ,
+                    "Shows a pattern with its timeline, examples and variables.")
             .at("GET", PATTERN)
             .takes(ONE)
             .answers(SHOWN);
@@ -86,7 +93,9 @@ public final class PatternCommands {
             .takes(ONE + " name?:string ignored?:boolean")
             .answers(EDITED);
     private static final LogCommand MERGE = LogCommand.of(
-                    "logs.merge_patterns", ProjectPermission.CONFIGURE, "Makes one pattern of several, with the id of the first.")
+                    "logs.merge_patterns",
+                    ProjectPermission.CONFIGURE,
+                    "Makes one pattern of several, with the id of the first.")
             .at("POST", PATTERNS + "/merge")
             .takes("project:string ids:array")
             .answers(EDITED);
@@ -98,12 +107,16 @@ public final class PatternCommands {
             .takes(ONE + " variable?:integer")
             .answers(EDITED);
     private static final LogCommand UNDO_SPLIT = LogCommand.of(
-                    "logs.undo_split", ProjectPermission.CONFIGURE, "Joins the patterns that a split at a variable has made.")
+                    "logs.undo_split",
+                    ProjectPermission.CONFIGURE,
+                    "Joins the patterns that a split at a variable has made.")
             .at("DELETE", PATTERN + "/split")
             .takes(ONE)
             .answers(EDITED);
     private static final LogCommand REMINE = LogCommand.of(
-                    "logs.remine", ProjectPermission.CONFIGURE, "Finds and counts the patterns again, from the retained records.")
+                    "logs.remine",
+                    ProjectPermission.CONFIGURE,
+                    "Finds and counts the patterns again, from the retained records.")
             .at("POST", PATTERNS + "/remine")
             .takes("project:string")
             .answers("applied:boolean");
@@ -138,7 +151,8 @@ public final class PatternCommands {
     }
 
     private ObjectNode details(ProjectRooms rooms, String id) {
-        return new StoredPatternReader(rooms).details(id, classes.of(rooms.project()).andThen(each -> each.toJson(true)));
+        return new StoredPatternReader(rooms)
+                .details(id, classes.of(rooms.project()).andThen(each -> each.toJson(true)));
     }
 
     /** No level has the name of a classified severity, so the values tell which of the two a filter on severity means. */
@@ -194,9 +208,12 @@ public final class PatternCommands {
             throw LogCommandRequest.invalid("name or ignored is missing");
         }
         if (name != null && (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl))) {
-            throw LogCommandRequest.invalid("name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+            throw LogCommandRequest.invalid(
+                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
-        return edit(request, PatternEdit.update(id(request), name, request.has("ignored") ? request.flag("ignored") : null));
+        return edit(
+                request,
+                PatternEdit.update(id(request), name, request.has("ignored") ? request.flag("ignored") : null));
     }
 
     private LogCommandReply merge(LogCommandRequest request) {
@@ -205,7 +222,8 @@ public final class PatternCommands {
                 || ids.size() < 2
                 || ids.size() > PatternEdit.PARTS_MAX
                 || !ids.valueStream().allMatch(JsonNode::isTextual)) {
-            throw LogCommandRequest.invalid("ids must be an array of 2 to " + PatternEdit.PARTS_MAX + " ids of patterns");
+            throw LogCommandRequest.invalid(
+                    "ids must be an array of 2 to " + PatternEdit.PARTS_MAX + " ids of patterns");
         }
         return edit(
                 request,
@@ -216,7 +234,8 @@ public final class PatternCommands {
 
     private LogCommandReply split(LogCommandRequest request) {
         int variable = (int) request.integer("variable", 0, 1, VARIABLE_MAX);
-        return edit(request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
+        return edit(
+                request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
     }
 
     private LogCommandReply edit(LogCommandRequest request, PatternEdit edit) {

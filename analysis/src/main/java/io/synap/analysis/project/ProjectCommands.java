@@ -2,20 +2,20 @@ package io.synap.analysis.project;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.alert.AlertService;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.knowledge.KnowledgeSuggester;
 import io.synap.analysis.share.ShareLinkCommands;
 import io.synap.analysis.source.LogSourceSupervisor;
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogProjectDefinition;
+import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.upload.FileUploadCommands;
 import io.synap.analysis.upload.UploadedFileMetadata;
 import io.synap.client.error.SynapClientException;
@@ -45,7 +45,8 @@ public final class ProjectCommands {
     private static final String SHOWN = "id:string name:string description:string time_zone:string retention_ms:integer"
             + " retention_bytes:integer created_ms:integer updated_ms:integer deleted_ms?:integer";
 
-    private static final ListQuerySchema<LogProjectDefinition> FIELDS = ListQuerySchema.of("id", LogProjectDefinition::id)
+    private static final ListQuerySchema<LogProjectDefinition> FIELDS = ListQuerySchema.of(
+                    "id", LogProjectDefinition::id)
             .text("name", LogProjectDefinition::name)
             .text("description", LogProjectDefinition::description)
             .text("time_zone", LogProjectDefinition::timeZone)
@@ -71,12 +72,16 @@ public final class ProjectCommands {
             .takes("project:string")
             .answers(SHOWN);
     private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_project", ProjectPermission.CONFIGURE, "Changes those settings of a project that are given.")
+                    "logs.update_project",
+                    ProjectPermission.CONFIGURE,
+                    "Changes those settings of a project that are given.")
             .at("PUT", LogCommand.PROJECT)
             .takes("project:string " + SETTINGS)
             .answers(SHOWN);
     private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_project", ProjectPermission.CONFIGURE, "Hides a project, or removes it with all its logs.")
+                    "logs.delete_project",
+                    ProjectPermission.CONFIGURE,
+                    "Hides a project, or removes it with all its logs.")
             .at("DELETE", LogCommand.PROJECT)
             .takes("project:string hard?:boolean")
             .answers("id:string deleted:boolean removed:boolean");
@@ -187,7 +192,9 @@ public final class ProjectCommands {
             shares.forget(id);
             new ProjectRooms(store.client(), id).delete();
             // One by one, so that other projects can use the metadata store meanwhile.
-            catalogue.list(UploadedFileMetadata.KIND, id).forEach(file -> catalogue.remove(UploadedFileMetadata.KIND, id, file.id()));
+            catalogue
+                    .list(UploadedFileMetadata.KIND, id)
+                    .forEach(file -> catalogue.remove(UploadedFileMetadata.KIND, id, file.id()));
             catalogue.removeAll(id);
         }
         return LogCommandReply.of(SnakeCaseJson.MAPPER

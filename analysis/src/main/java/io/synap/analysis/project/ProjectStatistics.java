@@ -2,12 +2,12 @@ package io.synap.analysis.project;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.ProjectCheckpoint;
-import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.IngestProblem;
-import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogSourceProgress;
+import io.synap.analysis.store.ProjectCheckpoint;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.upload.UploadedFileMetadata;
 import io.synap.client.room.RoomInfo;
 import java.time.Instant;

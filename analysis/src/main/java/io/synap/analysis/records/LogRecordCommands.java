@@ -1,8 +1,8 @@
 package io.synap.analysis.records;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
@@ -13,13 +13,15 @@ import java.util.Map;
 
 /** Lists the records of one project, or of all that the caller may read. Thread-safe. */
 public final class LogRecordCommands {
-    private static final LogCommand LIST = LogRecordQuery.declare(
-            LogCommand.of("logs.list_records", ProjectPermission.READ, "Lists the records of a project, the newest first.")
-                    .at("GET", LogCommand.PROJECT + "/logs")
-                    .at("GET", LogCommand.PROJECT + "/streaming/logs")
-                    .takes("project:string count?:boolean"));
+    private static final LogCommand LIST = LogRecordQuery.declare(LogCommand.of(
+                    "logs.list_records", ProjectPermission.READ, "Lists the records of a project, the newest first.")
+            .at("GET", LogCommand.PROJECT + "/logs")
+            .at("GET", LogCommand.PROJECT + "/streaming/logs")
+            .takes("project:string count?:boolean"));
     private static final LogCommand LIST_ALL = LogRecordQuery.declare(LogCommand.of(
-                    "logs.list_all_records", ProjectPermission.READ, "Lists the records of all projects that the caller may read.")
+                    "logs.list_all_records",
+                    ProjectPermission.READ,
+                    "Lists the records of all projects that the caller may read.")
             .at("GET", "/api/v1/logs")
             .takes("count?:boolean"));
 

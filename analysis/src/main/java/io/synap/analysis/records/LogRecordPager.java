@@ -110,7 +110,8 @@ public final class LogRecordPager {
     private @Nullable Place reached;
 
     /** @param roomPrefix the name of a room without the id of its project */
-    public LogRecordPager(LogProjectStore store, LogCommandRequest request, String roomPrefix, Function<String, Reader> readerOf) {
+    public LogRecordPager(
+            LogProjectStore store, LogCommandRequest request, String roomPrefix, Function<String, Reader> readerOf) {
         this.roomPrefix = roomPrefix;
         this.readerOf = readerOf;
         this.store = store;

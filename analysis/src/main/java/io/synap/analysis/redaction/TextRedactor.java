@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.analysis.logql.BoundedRegexCompiler;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.RedactionSettings;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -97,7 +97,8 @@ public final class TextRedactor {
         }
         if (json instanceof ObjectNode object) {
             ObjectNode copy = SnakeCaseJson.MAPPER.createObjectNode();
-            object.forEachEntry((name, value) -> copy.set(apply(name), field(InvisibleCharacterFilter.of(name), value)));
+            object.forEachEntry(
+                    (name, value) -> copy.set(apply(name), field(InvisibleCharacterFilter.of(name), value)));
             return copy;
         }
         return json.isTextual() ? TextNode.valueOf(apply(json.textValue())) : json;

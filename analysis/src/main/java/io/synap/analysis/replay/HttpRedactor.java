@@ -1,9 +1,9 @@
 package io.synap.analysis.replay;
 
 import io.synap.analysis.parse.CharScanner;
+import io.synap.analysis.redaction.InvisibleCharacterFilter;
 import io.synap.analysis.redaction.SecretFieldFinder;
 import io.synap.analysis.redaction.TextRedactor;
-import io.synap.analysis.redaction.InvisibleCharacterFilter;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.RedactionSettings;
 import io.synap.analysis.store.ReplaySettings;
@@ -155,7 +155,8 @@ final class HttpRedactor {
     private String header(Map.Entry<String, String> header) {
         String value = header.getValue();
         String[] url = value.split("\\?", 2);
-        boolean isUrl = (value.startsWith("/") || value.contains("://")) && !SecretFieldFinder.isSecret(header.getKey());
+        boolean isUrl =
+                (value.startsWith("/") || value.contains("://")) && !SecretFieldFinder.isSecret(header.getKey());
         return field(
                 header.getKey(), isUrl ? segments(url[0]) + (url.length == 1 ? "" : "?" + pairs("", url[1])) : value);
     }
@@ -274,7 +275,8 @@ final class HttpRedactor {
     void note(String place, Supplier<String> below) {
         places.add(
                 places.size() < PLACES_MAX && notes++ < NOTES_MAX
-                        ? CharScanner.abridge(field("", CharScanner.cut(place + below.get(), 2 * PLACE_CHARS_MAX)), PLACE_CHARS_MAX)
+                        ? CharScanner.abridge(
+                                field("", CharScanner.cut(place + below.get(), 2 * PLACE_CHARS_MAX)), PLACE_CHARS_MAX)
                         : "/" + place.split("/", 3)[1]);
     }
 }

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.analysis.redaction.SecretFieldFinder;
 import io.synap.analysis.redaction.InvisibleCharacterFilter;
+import io.synap.analysis.redaction.SecretFieldFinder;
 import java.io.IOException;
 
 /**
@@ -77,7 +77,9 @@ final class JsonRedactor {
         }
         read++;
         replace(parser, start, name, redactor.field("", name));
-        secretName = SecretFieldFinder.isSecret(InvisibleCharacterFilter.of(name)) ? name : name.equals("value") ? announced : "";
+        secretName = SecretFieldFinder.isSecret(InvisibleCharacterFilter.of(name))
+                ? name
+                : name.equals("value") ? announced : "";
     }
 
     private void value(JsonParser parser, JsonToken token) throws IOException {

@@ -43,8 +43,8 @@ final class ReplayTargetAllowlist {
         URI url = AllowedHosts.url(target)
                 .filter(text -> text.length() <= URL_CHARS_MAX && !text.contains("?") && !text.contains("#"))
                 .map(text -> URI.create(text.replaceFirst("/+$", "")))
-                .orElseThrow(() ->
-                        LogCommandRequest.invalid("target must be a URL of HTTP or HTTPS without a user and a query, such as"
+                .orElseThrow(() -> LogCommandRequest.invalid(
+                        "target must be a URL of HTTP or HTTPS without a user and a query, such as"
                                 + " https://staging.example.com"));
         hosts.check(url);
         return url;

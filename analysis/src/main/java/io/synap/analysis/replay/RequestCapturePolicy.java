@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.anomaly.FullScanRunner;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.request.HttpRequestRecord;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
  * @param ignore paths in JSON that no comparison looks at
  */
 record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore) {
-    static final MetadataStore.Kind<RequestCapturePolicy> KIND = new MetadataStore.Kind<>("replay", RequestCapturePolicy.class);
+    static final MetadataStore.Kind<RequestCapturePolicy> KIND =
+            new MetadataStore.Kind<>("replay", RequestCapturePolicy.class);
     static final RequestCapturePolicy DEFAULT = new RequestCapturePolicy(List.of(), "", List.of());
 
     private static final int ITEMS_MAX = 50;
@@ -78,8 +79,8 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
             throw LogCommandRequest.invalid("rules must be an array of at most " + ITEMS_MAX + " objects");
         }
         return given.valueStream()
-                .map(each -> rule(
-                        new LogCommandRequest((ObjectNode) each, Map.of(), request.body(), request.caller(), request.heap())))
+                .map(each -> rule(new LogCommandRequest(
+                        (ObjectNode) each, Map.of(), request.body(), request.caller(), request.heap())))
                 .toList();
     }
 

@@ -1,18 +1,18 @@
 package io.synap.analysis.replay;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.notification.OutboundTransport;
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogProjectDefinition;
+import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ReplayCounters;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
@@ -44,7 +44,8 @@ public final class RequestReplayCommands {
                     + " parent_span_id?:any user?:any version?:any stage?:any ip?:any geo:object"
                     + " truncated:boolean query:string headers:object body:string body_truncated:boolean"
                     + " body_binary:boolean" + RESPONSE);
-    private static final LogCommand DELETE = LogCommand.of("replay.delete", ProjectPermission.CONFIGURE, "Removes a snapshot.")
+    private static final LogCommand DELETE = LogCommand.of(
+                    "replay.delete", ProjectPermission.CONFIGURE, "Removes a snapshot.")
             .at("DELETE", ONE)
             .takes("id:string hard?:boolean")
             .answers("id:string deleted:boolean");
@@ -57,7 +58,9 @@ public final class RequestReplayCommands {
                     + " omitted:array comparison:object")
             .with(LogCommand.Trait.SLOW, LogCommand.Trait.REPLAYS);
     private static final LogCommand GET_SETTINGS = LogCommand.of(
-                    "replay.get_settings", ProjectPermission.READ, "Shows which snapshots a project keeps, and their counts.")
+                    "replay.get_settings",
+                    ProjectPermission.READ,
+                    "Shows which snapshots a project keeps, and their counts.")
             .at("GET", OF_PROJECT)
             .takes("project:string")
             .answers(SETTINGS);
@@ -75,7 +78,8 @@ public final class RequestReplayCommands {
     private final RequestSnapshotStore snapshots;
     private final RequestReplayer replayer;
 
-    public RequestReplayCommands(LogProjectStore store, RequestSnapshotStore snapshots, OutboundTransport outboundTransport) {
+    public RequestReplayCommands(
+            LogProjectStore store, RequestSnapshotStore snapshots, OutboundTransport outboundTransport) {
         this.store = store;
         this.snapshots = snapshots;
         this.replayer = new RequestReplayer(store.settings().replay(), outboundTransport);
@@ -84,7 +88,10 @@ public final class RequestReplayCommands {
     public Map<LogCommand, LogCommandHandler> handlers() {
         return Map.of(
                 LIST, this::list,
-                GET, request -> LogCommandReply.of(snapshots.get(id(request, ProjectPermission.READ)).json()),
+                GET,
+                        request -> LogCommandReply.of(snapshots
+                                .get(id(request, ProjectPermission.READ))
+                                .json()),
                 DELETE, this::delete,
                 SEND, this::send,
                 GET_SETTINGS, request -> settings(request.project()),
@@ -152,7 +159,8 @@ public final class RequestReplayCommands {
         String id = id(request, ProjectPermission.CONFIGURE);
         snapshots.remove(id);
         request.caller().audit("replay.deleted", Map.of("project", RequestSnapshotStore.projectOf(id), "snapshot", id));
-        return LogCommandReply.of(SnakeCaseJson.MAPPER.createObjectNode().put("id", id).put("deleted", true));
+        return LogCommandReply.of(
+                SnakeCaseJson.MAPPER.createObjectNode().put("id", id).put("deleted", true));
     }
 
     private LogCommandReply send(LogCommandRequest request) {
@@ -191,8 +199,9 @@ public final class RequestReplayCommands {
             }
         }
         var _ = store.catalogue().exclusively(() -> {
-            RequestCapturePolicy policy =
-                    RequestCapturePolicy.of(store, store.catalogue().project(project).id()).changed(request);
+            RequestCapturePolicy policy = RequestCapturePolicy.of(
+                            store, store.catalogue().project(project).id())
+                    .changed(request);
             store.catalogue().put(RequestCapturePolicy.KIND, project, "", policy);
             return policy;
         });
@@ -203,7 +212,8 @@ public final class RequestReplayCommands {
         return LogCommandReply.of(SnakeCaseJson.MAPPER
                 .createObjectNode()
                 .put("project", project)
-                .<ObjectNode>setAll(SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(RequestCapturePolicy.of(store, project)))
+                .<ObjectNode>setAll(
+                        SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(RequestCapturePolicy.of(store, project)))
                 .set("statistics", snapshots.statistics(project)));
     }
 }

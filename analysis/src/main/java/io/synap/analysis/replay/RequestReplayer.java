@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.notification.OutboundTransport;
 import io.synap.analysis.parse.CharScanner;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ReplaySettings;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayOutputStream;
@@ -70,7 +70,12 @@ final class RequestReplayer {
      * @param facts gets what the audit log may show
      * @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED and TOO_MANY_REQUESTS if nothing was sent; REPLAY_FAILED
      */
-    ObjectNode replay(RequestSnapshot snapshot, RequestCapturePolicy policy, LogCommandRequest request, HttpRedactor redactor, Map<String, String> facts) {
+    ObjectNode replay(
+            RequestSnapshot snapshot,
+            RequestCapturePolicy policy,
+            LogCommandRequest request,
+            HttpRedactor redactor,
+            Map<String, String> facts) {
         String target = request.text("target", policy.target());
         if (target.isEmpty()) {
             throw LogCommandRequest.invalid("target is missing, and the project has no default target");
@@ -108,8 +113,9 @@ final class RequestReplayer {
         json.set("redacted", SnakeCaseJson.MAPPER.valueToTree(redactor.places()));
         json.set("omitted", SnakeCaseJson.MAPPER.valueToTree(outgoing.omitted));
         RequestSnapshot.Content recorded = snapshot.content();
-        Pattern placeholder = HttpRedactor.placeholders(Stream.concat(recorded.kinds().stream(), redactor.kinds().stream())
-                .toList());
+        Pattern placeholder =
+                HttpRedactor.placeholders(Stream.concat(recorded.kinds().stream(), redactor.kinds().stream())
+                        .toList());
         int status = snapshot.summary().path("status").asInt();
         return json.set(
                 "comparison",

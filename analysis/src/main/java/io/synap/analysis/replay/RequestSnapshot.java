@@ -29,7 +29,12 @@ final class RequestSnapshot {
      * @param redacted see {@link HttpRedactor#places}
      * @param kinds of its placeholders
      */
-    record Content(String query, RedactedHttpMessage request, RedactedHttpMessage response, List<String> redacted, List<String> kinds) {
+    record Content(
+            String query,
+            RedactedHttpMessage request,
+            RedactedHttpMessage response,
+            List<String> redacted,
+            List<String> kinds) {
         private static final RedactedHttpMessage NO_MESSAGE = new RedactedHttpMessage(Map.of(), "", false, false);
         private static final Content NONE = new Content("", NO_MESSAGE, NO_MESSAGE, List.of(), List.of());
     }
@@ -116,13 +121,15 @@ final class RequestSnapshot {
         return data.toByteArray();
     }
 
-    private static HttpBodyText read(HttpRedactor redactor, HttpCapture.Body body, long size, Map<String, String> headers) {
+    private static HttpBodyText read(
+            HttpRedactor redactor, HttpCapture.Body body, long size, Map<String, String> headers) {
         // A sender can leave out a body.
         boolean truncated = body.truncated() || (size > 0 && body.content().isEmpty());
         try {
             byte[] bytes = body.base64()
                     ? Base64.getDecoder().decode(body.content())
-                    : CharScanner.cut(body.content(), redactor.readBytesMax() + 2).getBytes(StandardCharsets.UTF_8);
+                    : CharScanner.cut(body.content(), redactor.readBytesMax() + 2)
+                            .getBytes(StandardCharsets.UTF_8);
             return redactor.read(bytes, truncated, headers);
         } catch (IllegalArgumentException notBase64) {
             return new HttpBodyText("", truncated, true);

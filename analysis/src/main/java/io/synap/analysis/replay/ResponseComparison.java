@@ -197,7 +197,8 @@ final class ResponseComparison {
     }
 
     private static String below(String path, String name) {
-        return CharScanner.abridge(path + "/" + name.replace("~", "~0").replace("/", "~1"), HttpRedactor.PLACE_CHARS_MAX);
+        return CharScanner.abridge(
+                path + "/" + name.replace("~", "~0").replace("/", "~1"), HttpRedactor.PLACE_CHARS_MAX);
     }
 
     /** As JSON; null if the value is absent. */

@@ -1,8 +1,8 @@
 package io.synap.analysis.report;
 
 import io.synap.analysis.command.CompletionNotifier;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.NewEvent;
 import io.synap.protocol.error.ErrorCode;
@@ -31,7 +31,8 @@ final class ActiveAnalysis {
     /**
      * @param markOffset of its event in the room of the queue; -1 if it has none
      */
-    ActiveAnalysis(AnalysisId id, CompletionNotifier.Recipient recipient, BlockingRooms<byte[]> rooms, long markOffset) {
+    ActiveAnalysis(
+            AnalysisId id, CompletionNotifier.Recipient recipient, BlockingRooms<byte[]> rooms, long markOffset) {
         this.id = id;
         this.recipient = recipient;
         this.rooms = rooms;
@@ -71,7 +72,8 @@ final class ActiveAnalysis {
     /** Leaves the event by which the next leader finds it. */
     void mark() {
         markOffset = rooms.publish(
-                        AnalysisRunner.QUEUE, NewEvent.of(SnakeCaseJson.write(recipient)).key(id.text()))
+                        AnalysisRunner.QUEUE,
+                        NewEvent.of(SnakeCaseJson.write(recipient)).key(id.text()))
                 .offset();
     }
 
@@ -111,6 +113,8 @@ final class ActiveAnalysis {
     private void publish(AnalysisStatusEvent notice) {
         ProjectRooms.unless(
                 ErrorCode.ROOM_NOT_FOUND,
-                () -> rooms.publish(AnalysisStatusEvent.ROOM, NewEvent.of(SnakeCaseJson.write(notice)).key(id.text())));
+                () -> rooms.publish(
+                        AnalysisStatusEvent.ROOM,
+                        NewEvent.of(SnakeCaseJson.write(notice)).key(id.text())));
     }
 }

@@ -3,10 +3,10 @@ package io.synap.analysis.report;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.pattern.PatternLookup;
 import io.synap.analysis.records.FilteredRecordScan;
-import io.synap.analysis.store.ProjectCheckpoint;
 import io.synap.analysis.store.LogProjectStore;
-import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.store.LogSourceProgress;
+import io.synap.analysis.store.ProjectCheckpoint;
+import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.upload.UploadedFileMetadata;
 import io.synap.client.room.RoomInfo;
 import java.time.Duration;
@@ -96,8 +96,8 @@ final class AnalysisAttempt {
             FilteredRecordScan records = new FilteredRecordScan(
                     store, rooms.project(), scope.file().isEmpty() ? filters : filters.put("source", scope.file()));
             reportAccumulator = new ReportAccumulator(store, rooms.project(), records.patterns());
-            isWhole =
-                    records.forEach(reportAccumulator::add, share -> read(share) && progress.goesOn(share) && inTime.goesOn(share));
+            isWhole = records.forEach(
+                    reportAccumulator::add, share -> read(share) && progress.goesOn(share) && inTime.goesOn(share));
         } else {
             ZoneId zone = ZoneId.of(store.catalogue().project(rooms.project()).timeZone());
             RoomEventMiner lines = new RoomEventMiner(rooms, scope, zone);
@@ -105,7 +105,8 @@ final class AnalysisAttempt {
             lines.mine(share -> progress.goesOn(share / 2) && inHalf.goesOn(share));
             reportAccumulator = new ReportAccumulator(store, rooms.project(), new PatternLookup(Map.of(), Map.of()));
             isWhole = lines.forEach(
-                    reportAccumulator::add, share -> read(share) && progress.goesOn((1 + share) / 2) && inTime.goesOn(share));
+                    reportAccumulator::add,
+                    share -> read(share) && progress.goesOn((1 + share) / 2) && inTime.goesOn(share));
         }
         if (!progress.goesOn(0)) {
             return Optional.empty();
@@ -138,7 +139,8 @@ final class AnalysisAttempt {
     private Result ofFile(ReportAccumulator reportAccumulator) {
         UploadedFileMetadata file = scope.storedFile(store, rooms.project());
         if (scope.filters().isEmpty() && reportAccumulator.lines() < file.lines()) {
-            return reportAccumulator.result(reportAccumulator.lines() / (double) file.lines(), "the retention has removed lines of the file");
+            return reportAccumulator.result(
+                    reportAccumulator.lines() / (double) file.lines(), "the retention has removed lines of the file");
         }
         return reportAccumulator.result(1, file.error().isEmpty() ? null : "the upload has failed: " + file.error());
     }

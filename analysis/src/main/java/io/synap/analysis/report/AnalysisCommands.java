@@ -3,18 +3,18 @@ package io.synap.analysis.report;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.anomaly.FullScanRunner;
-import io.synap.analysis.command.LogCommandHandler;
-import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.CompletionNotifier;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
+import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.pattern.StoredPatternReader;
 import io.synap.analysis.records.FilteredRecordScan;
 import io.synap.analysis.store.AnalysisSettings;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.RoomInfo;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -44,34 +44,44 @@ public final class AnalysisCommands {
             + " filters:object status:string progress:integer error:any created_ms:integer started_ms:any"
             + " ended_ms:any records:any errors:any anomalies:any score:any result?:object";
 
-    private static final LogCommand START = FilteredRecordScan.declare(
-            LogCommand.of("logs.start_analysis", ProjectPermission.WRITE, "Starts an analysis of a file, a room or all records.")
-                    .at("POST", ANALYSES)
-                    .takes("project:string file?:string room?:string name?:string refresh?:boolean wait?:boolean")
-                    .answers(SHOWN + " cached:boolean")
-                    .status(202));
-    private static final LogCommand LIST = AnalysisMetadata.FIELDS.declare(
-            LogCommand.of("logs.list_analyses", ProjectPermission.READ, "Lists the analyses of a project, the newest first.")
-                    .at("GET", ANALYSES)
-                    .takes("project:string deleted?:boolean count?:boolean"));
+    private static final LogCommand START = FilteredRecordScan.declare(LogCommand.of(
+                    "logs.start_analysis",
+                    ProjectPermission.WRITE,
+                    "Starts an analysis of a file, a room or all records.")
+            .at("POST", ANALYSES)
+            .takes("project:string file?:string room?:string name?:string refresh?:boolean wait?:boolean")
+            .answers(SHOWN + " cached:boolean")
+            .status(202));
+    private static final LogCommand LIST = AnalysisMetadata.FIELDS.declare(LogCommand.of(
+                    "logs.list_analyses", ProjectPermission.READ, "Lists the analyses of a project, the newest first.")
+            .at("GET", ANALYSES)
+            .takes("project:string deleted?:boolean count?:boolean"));
     public static final LogCommand GET = LogCommand.of(
-                    "logs.get_analysis", ProjectPermission.READ, "Shows an analysis, with its result if it is completed.")
+                    "logs.get_analysis",
+                    ProjectPermission.READ,
+                    "Shows an analysis, with its result if it is completed.")
             .at("GET", ANALYSIS)
             .takes(ONE)
             .answers(SHOWN);
     private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_analysis", ProjectPermission.CONFIGURE, "Cancels an analysis, or deletes one that has ended.")
+                    "logs.delete_analysis",
+                    ProjectPermission.CONFIGURE,
+                    "Cancels an analysis, or deletes one that has ended.")
             .at("DELETE", ANALYSIS)
             .takes(ONE + " hard?:boolean cancel_only?:boolean")
             .answers("id:string status:string deleted:boolean removed:boolean");
     private static final LogCommand COMPARE = LogCommand.of(
-                    "logs.compare_analyses", ProjectPermission.READ, "Shows what has changed since an earlier analysis.")
+                    "logs.compare_analyses",
+                    ProjectPermission.READ,
+                    "Shows what has changed since an earlier analysis.")
             .at("GET", ANALYSIS + "/comparison")
             .takes(ONE + " earlier?:string")
             .answers("id:string earlier:string records:object appeared:array vanished:array changed:array"
                     + " classes:object durations:array partial:boolean");
     private static final LogCommand METRICS = LogCommand.of(
-                    "logs.analysis_metrics", ProjectPermission.READ, "Shows the counts, the times and the quality of an analysis.")
+                    "logs.analysis_metrics",
+                    ProjectPermission.READ,
+                    "Shows the counts, the times and the quality of an analysis.")
             .at("GET", "/api/v1/analyses/{id}/metrics")
             .at("GET", "/api/v1/analyses/{id}/performance-metrics")
             .takes("id:string")
@@ -154,7 +164,8 @@ public final class AnalysisCommands {
         AnalysisMetadata.Outcome outcome = analysis.state().outcome();
         return outcome == null
                 ? row(analysis)
-                : row(analysis).set("result", new AnalysisStore(store, analysis.project()).report(outcome, ObjectNode.class));
+                : row(analysis)
+                        .set("result", new AnalysisStore(store, analysis.project()).report(outcome, ObjectNode.class));
     }
 
     private LogCommandReply accept(LogCommandRequest request) {
@@ -163,7 +174,8 @@ public final class AnalysisCommands {
         ProjectRooms rooms = store.rooms(request.project());
         String name = request.text("name", "").strip();
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw LogCommandRequest.invalid("name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+            throw LogCommandRequest.invalid(
+                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
         boolean waits = request.flag("wait");
         AnalysisScope scope = AnalysisScope.of(request, store);
@@ -172,7 +184,8 @@ public final class AnalysisCommands {
         long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
         String fingerprint = scope.fingerprint(store, rooms, inputEnd);
         AnalysisStore analysisStore = new AnalysisStore(store, rooms.project());
-        Optional<AnalysisMetadata> same = request.flag("refresh") ? Optional.empty() : analysisStore.withFingerprint(fingerprint);
+        Optional<AnalysisMetadata> same =
+                request.flag("refresh") ? Optional.empty() : analysisStore.withFingerprint(fingerprint);
         if (same.isPresent()) {
             AnalysisStatusEvent.end(AnalysisId.parse(same.get().id()), same)
                     .report(reports, request.caller().recipient());
@@ -180,7 +193,13 @@ public final class AnalysisCommands {
             return LogCommandReply.of(200, shown(same.get()).put("cached", true));
         }
         AnalysisMetadata analysis = new AnalysisMetadata(
-                analysisStore.newId().text(), name, scope, inputEnd, store.clock().millis(), AnalysisMetadata.State.NEW, 0);
+                analysisStore.newId().text(),
+                name,
+                scope,
+                inputEnd,
+                store.clock().millis(),
+                AnalysisMetadata.State.NEW,
+                0);
         ActiveAnalysis job = runner().accept(analysis, request.caller().recipient());
         if (waits && waiting.tryAcquire()) {
             try {
@@ -243,7 +262,8 @@ public final class AnalysisCommands {
         AnalysisStore analysisStore = ledger(id.project());
         AnalysisRunner present = runner();
         long now = store.clock().millis();
-        AnalysisMetadata after = analysisStore.change(id, before -> {
+        AnalysisMetadata after = analysisStore
+                .change(id, before -> {
                     if (before.deletedMs() != 0 && !hard) {
                         throw AnalysisId.notFound(id.text());
                     }
@@ -270,11 +290,13 @@ public final class AnalysisCommands {
         AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
         AnalysisMetadata earlier = request.has("earlier")
                 ? find(AnalysisId.parse(request.text("earlier"), request.project()))
-                : analysisStore.before(later)
+                : analysisStore
+                        .before(later)
                         .orElseThrow(() -> new SynapException(
                                 ErrorCode.ANALYSIS_NOT_FOUND, "no earlier analysis of this kind is completed"));
         UnaryOperator<String> presentId = new StoredPatternReader(store.rooms(request.project())).presentIds();
-        return LogCommandReply.of(AnalysisComparison.of(later.id(), after, earlier.id(), analysisStore.inventory(earlier.outcome()), presentId));
+        return LogCommandReply.of(AnalysisComparison.of(
+                later.id(), after, earlier.id(), analysisStore.inventory(earlier.outcome()), presentId));
     }
 
     private LogCommandReply metrics(LogCommandRequest request) {

@@ -58,7 +58,11 @@ record AnalysisComparison(
 
     /** A pattern is the same if it has the same id at present, or else the same template. */
     static AnalysisComparison of(
-            String id, AnalysisComparisonInput after, String earlier, AnalysisComparisonInput before, UnaryOperator<String> presentId) {
+            String id,
+            AnalysisComparisonInput after,
+            String earlier,
+            AnalysisComparisonInput before,
+            UnaryOperator<String> presentId) {
         Map<String, AnalysisComparisonInput.Item> later = byKey(after, presentId);
         Map<String, String> ofTemplate = new HashMap<>();
         after.patterns().forEach(each -> ofTemplate.putIfAbsent(each.template(), presentId.apply(each.id())));
@@ -100,21 +104,26 @@ record AnalysisComparison(
                 isCut || before.partial() || after.partial() || before.unlistedMax() + after.unlistedMax() > 0);
     }
 
-    private static Map<String, AnalysisComparisonInput.Item> byKey(AnalysisComparisonInput inventory, UnaryOperator<String> key) {
+    private static Map<String, AnalysisComparisonInput.Item> byKey(
+            AnalysisComparisonInput inventory, UnaryOperator<String> key) {
         Map<String, AnalysisComparisonInput.Item> items = new LinkedHashMap<>();
         for (AnalysisComparisonInput.Item each : inventory.patterns()) {
             items.merge(
                     key.apply(each.id()),
                     each,
-                    (one, other) ->
-                            new AnalysisComparisonInput.Item(one.id(), one.template(), one.count() + other.count(), one.category()));
+                    (one, other) -> new AnalysisComparisonInput.Item(
+                            one.id(), one.template(), one.count() + other.count(), one.category()));
         }
         return items;
     }
 
     /** The test of two proportions keeps out what chance explains. */
     private static Optional<PatternChange> change(
-            String key, AnalysisComparisonInput.Item old, double oldRecords, AnalysisComparisonInput.Item item, double records) {
+            String key,
+            AnalysisComparisonInput.Item old,
+            double oldRecords,
+            AnalysisComparisonInput.Item item,
+            double records) {
         double before = old.count() / oldRecords;
         double after = item.count() / records;
         double both = (old.count() + item.count()) / (oldRecords + records);
@@ -123,7 +132,12 @@ record AnalysisComparison(
             return Optional.empty();
         }
         return Optional.of(new PatternChange(
-                key, item.template(), item.category(), old.count(), item.count(), BottleneckDetector.rounded(after / before)));
+                key,
+                item.template(),
+                item.category(),
+                old.count(),
+                item.count(),
+                BottleneckDetector.rounded(after / before)));
     }
 
     private static double spread(double factor) {
@@ -178,6 +192,7 @@ record AnalysisComparison(
     }
 
     private static double factor(double before, double after) {
-        return (after == 0 ? BottleneckDetector.ZERO_MILLIS : after) / (before == 0 ? BottleneckDetector.ZERO_MILLIS : before);
+        return (after == 0 ? BottleneckDetector.ZERO_MILLIS : after)
+                / (before == 0 ? BottleneckDetector.ZERO_MILLIS : before);
     }
 }

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param inputEnd the end of the project's input when it was accepted; it waits for the lines before that
  * @param deletedMs when it was deleted softly; 0 if it was not
  */
-record AnalysisMetadata(String id, String name, AnalysisScope scope, long inputEnd, long createdMs, State state, long deletedMs) {
+record AnalysisMetadata(
+        String id, String name, AnalysisScope scope, long inputEnd, long createdMs, State state, long deletedMs) {
     static final String QUEUED = "queued";
     static final String RUNNING = "running";
     static final String COMPLETED = "completed";

@@ -2,8 +2,8 @@ package io.synap.analysis.report;
 
 import io.synap.analysis.anomaly.AnomalyFinding;
 import io.synap.analysis.classify.ErrorCategory;
-import io.synap.analysis.classify.PatternClassification;
 import io.synap.analysis.classify.ErrorSeverity;
+import io.synap.analysis.classify.PatternClassification;
 import io.synap.analysis.correlation.Correlation;
 import io.synap.analysis.duration.BottleneckDetector;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.synap.analysis.report;
 import io.synap.analysis.anomaly.FullScanRunner;
 import io.synap.analysis.command.CompletionNotifier;
 import io.synap.analysis.records.FilteredRecordScan;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.BlockingRooms;
@@ -85,15 +85,15 @@ final class AnalysisRunner implements AutoCloseable {
                                         .filter(data -> data.length > 0)
                                         .map(data -> SnakeCaseJson.read(data, CompletionNotifier.Recipient.class))
                                         .orElse(CompletionNotifier.Recipient.NOBODY);
-                                ActiveAnalysis job = new ActiveAnalysis(AnalysisId.parse(mark.key().orElse("")), to, rooms, mark.offset());
+                                ActiveAnalysis job = new ActiveAnalysis(
+                                        AnalysisId.parse(mark.key().orElse("")), to, rooms, mark.offset());
                                 if (jobs.putIfAbsent(job.id().text(), job) == null) {
                                     enqueue(job);
                                 }
                             }));
         } catch (RuntimeException failed) {
             if (!small.isShutdown()) {
-                LOG.warn(
-                        "the analysis queue cannot be read; the next attempt is in a second: {}", failed.toString());
+                LOG.warn("the analysis queue cannot be read; the next attempt is in a second: {}", failed.toString());
                 var _ = small.schedule(this::recover, FAILURE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
@@ -150,7 +150,8 @@ final class AnalysisRunner implements AutoCloseable {
             job.end(analysis, reports);
             if (jobs.remove(id.text(), job)) {
                 count();
-                store.counters().analysisEnded(analysis.map(AnalysisMetadata::status).orElse(AnalysisMetadata.CANCELLED));
+                store.counters()
+                        .analysisEnded(analysis.map(AnalysisMetadata::status).orElse(AnalysisMetadata.CANCELLED));
             }
         }
     }
@@ -252,7 +253,10 @@ final class AnalysisRunner implements AutoCloseable {
                 each -> each.hasEnded() || result.isEmpty()
                         ? each
                         : each.ended(
-                                AnalysisMetadata.COMPLETED, "", analysisStore.putResult(each.id(), fingerprint, result.get()), now()));
+                                AnalysisMetadata.COMPLETED,
+                                "",
+                                analysisStore.putResult(each.id(), fingerprint, result.get()),
+                                now()));
     }
 
     private FilteredRecordScan.Progress progress(ActiveAnalysis job) {

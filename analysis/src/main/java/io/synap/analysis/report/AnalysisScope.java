@@ -3,10 +3,10 @@ package io.synap.analysis.report;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.records.LogRecordQuery;
-import io.synap.analysis.store.ProjectCheckpoint;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.ProjectCheckpoint;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.upload.UploadedFileMetadata;
 import io.synap.client.room.RoomInfo;
 import io.synap.protocol.error.ErrorCode;
@@ -49,7 +49,8 @@ record AnalysisScope(String file, String room, ObjectNode filters) {
         }
         if (request.has("room")) {
             if (scope.room().isEmpty() || scope.room().startsWith(ProjectRooms.PREFIX)) {
-                throw LogCommandRequest.invalid("room must name a room that does not start with " + ProjectRooms.PREFIX);
+                throw LogCommandRequest.invalid(
+                        "room must name a room that does not start with " + ProjectRooms.PREFIX);
             }
             request.caller().requireRoom(scope.room());
         }

@@ -17,7 +17,8 @@ import java.util.Optional;
  * @param progress in percent
  * @param error empty unless that is the type
  */
-public record AnalysisStatusEvent(String type, String analysisId, String project, String status, int progress, String error) {
+public record AnalysisStatusEvent(
+        String type, String analysisId, String project, String status, int progress, String error) {
     public static final String ROOM = ProjectRooms.PREFIX + "analysis-progress";
 
     static final RoomSettings KEPT =

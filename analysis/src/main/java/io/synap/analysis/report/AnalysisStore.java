@@ -1,9 +1,9 @@
 package io.synap.analysis.report;
 
 import io.synap.analysis.store.AnalysisSettings;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.EventPage;
@@ -103,7 +103,8 @@ final class AnalysisStore {
 
     /** Returns when it and all earlier events of log analysis are on disk. */
     void put(AnalysisMetadata analysis) {
-        durable.publish(project.analyses(), NewEvent.of(SnakeCaseJson.write(analysis)).key(analysis.id()));
+        durable.publish(
+                project.analyses(), NewEvent.of(SnakeCaseJson.write(analysis)).key(analysis.id()));
     }
 
     Optional<AnalysisMetadata> find(AnalysisId id) {

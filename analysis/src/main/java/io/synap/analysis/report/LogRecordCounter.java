@@ -2,8 +2,8 @@ package io.synap.analysis.report;
 
 import io.synap.analysis.duration.TimeStepSums;
 import io.synap.analysis.parse.CharScanner;
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.pattern.PatternLookup;
 import io.synap.analysis.records.LogRecordQuery.Found;
 import java.util.ArrayList;
@@ -95,8 +95,8 @@ final class LogRecordCounter {
 
     /** The most frequent first, with their present templates. */
     List<Counted> patterns(PatternLookup known) {
-        patterns.forEach((id, each) ->
-                known.find(id).ifPresent(present -> each.template = CharScanner.cut(present.template(), TEXT_CHARS_MAX)));
+        patterns.forEach((id, each) -> known.find(id)
+                .ifPresent(present -> each.template = CharScanner.cut(present.template(), TEXT_CHARS_MAX)));
         return patterns.values().stream()
                 .sorted(Comparator.comparingLong((Counted each) -> -each.count).thenComparing(each -> each.id))
                 .toList();
@@ -117,8 +117,8 @@ final class LogRecordCounter {
     List<AnalysisReport.Step> timeline() {
         List<AnalysisReport.Step> timeline = new ArrayList<>();
         steps.byStart()
-                .forEach((start, step) ->
-                        timeline.add(new AnalysisReport.Step(start, steps.widthMillis(), step.count(), (long) step.sum())));
+                .forEach((start, step) -> timeline.add(
+                        new AnalysisReport.Step(start, steps.widthMillis(), step.count(), (long) step.sum())));
         return timeline;
     }
 }

@@ -2,16 +2,16 @@ package io.synap.analysis.report;
 
 import io.synap.analysis.anomaly.AnomalyDetector;
 import io.synap.analysis.anomaly.AnomalySensitivity;
+import io.synap.analysis.classify.ErrorSeverity;
 import io.synap.analysis.classify.PatternClassification;
 import io.synap.analysis.classify.PatternClassifier;
-import io.synap.analysis.classify.ErrorSeverity;
 import io.synap.analysis.correlation.CorrelationDetector;
 import io.synap.analysis.duration.BottleneckDetector;
 import io.synap.analysis.parse.CharScanner;
 import io.synap.analysis.pattern.PatternLookup;
 import io.synap.analysis.pattern.PatternSummary;
-import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.records.FilteredRecordScan.Progress;
+import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.store.LogProjectStore;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -100,7 +100,8 @@ final class ReportAccumulator {
                 limits);
         AnalysisReport report = new AnalysisReport(
                 summary,
-                AnalysisReport.Quality.of(tally.accuracy(), completion, classes.isEmpty() ? null : confident / reporting),
+                AnalysisReport.Quality.of(
+                        tally.accuracy(), completion, classes.isEmpty() ? null : confident / reporting),
                 top(patterns),
                 unusual.findings().stream().limit(TOP_FINDINGS).toList(),
                 linked.correlations().stream().limit(TOP_FINDINGS).toList(),
@@ -158,8 +159,13 @@ final class ReportAccumulator {
                 .toList();
     }
 
-    private AnalysisComparisonInput inventory(AnalysisReport.Summary summary, List<LogRecordCounter.Counted> patterns, BottleneckDetector.Result durations) {
-        long unlisted = patterns.size() > AnalysisComparisonInput.PATTERNS_MAX ? patterns.get(AnalysisComparisonInput.PATTERNS_MAX).count : 0;
+    private AnalysisComparisonInput inventory(
+            AnalysisReport.Summary summary,
+            List<LogRecordCounter.Counted> patterns,
+            BottleneckDetector.Result durations) {
+        long unlisted = patterns.size() > AnalysisComparisonInput.PATTERNS_MAX
+                ? patterns.get(AnalysisComparisonInput.PATTERNS_MAX).count
+                : 0;
         return new AnalysisComparisonInput(
                 summary.records(),
                 summary.partial() != null,

@@ -1,17 +1,17 @@
 package io.synap.analysis.report;
 
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogLineReader;
-import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.parse.LogStreamParser;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.pattern.LogPattern;
 import io.synap.analysis.pattern.PatternMiner;
+import io.synap.analysis.records.FilteredRecordScan;
 import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.records.LogRecordQuery.Found;
-import io.synap.analysis.records.FilteredRecordScan;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogRecord;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.From;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
@@ -72,7 +72,8 @@ final class RoomEventMiner {
                 progress);
     }
 
-    private boolean entries(BiConsumer<RoomEvent<byte[]>, ParsedLogEntry> reader, FilteredRecordScan.Progress progress) {
+    private boolean entries(
+            BiConsumer<RoomEvent<byte[]>, ParsedLogEntry> reader, FilteredRecordScan.Progress progress) {
         LogStreamParser parser = new LogStreamParser("");
         double read = 0;
         Iterator<RoomEvent<byte[]>> events = rooms.events(room.room(), From.first())

@@ -1,9 +1,9 @@
 package io.synap.analysis.request;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
@@ -59,10 +59,10 @@ public final class RequestRecordCommands {
             .text("geo_source", row -> row.record.geo().source().text())
             .searching("method", "endpoint", "path", "service", "user", "id");
 
-    private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("monitor.list_requests", ProjectPermission.READ, "Lists the records of requests, the newest first.")
-                    .at("GET", "/api/v1/monitor/requests")
-                    .takes("project?:string from?:any to?:any count?:boolean"));
+    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
+                    "monitor.list_requests", ProjectPermission.READ, "Lists the records of requests, the newest first.")
+            .at("GET", "/api/v1/monitor/requests")
+            .takes("project?:string from?:any to?:any count?:boolean"));
 
     public static final List<LogCommand> COMMANDS = List.of(LIST);
 
@@ -89,8 +89,9 @@ public final class RequestRecordCommands {
                         .filter(id -> request.caller().may(ProjectPermission.READ, id))
                         .toList();
         return new LogRecordPager(store, request, ProjectRooms.REQUESTS, project -> event -> {
-                    List<HttpRequestRecord> records =
-                            RequestBatchEncoder.canOverlap(event, from, to) ? RequestBatchDecoder.records(event) : List.of();
+                    List<HttpRequestRecord> records = RequestBatchEncoder.canOverlap(event, from, to)
+                            ? RequestBatchDecoder.records(event)
+                            : List.of();
                     return IntStream.range(0, records.size())
                             .mapToObj(i -> new Found(project, i, records.get(i), filter))
                             .toList();

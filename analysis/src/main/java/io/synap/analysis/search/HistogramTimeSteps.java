@@ -34,8 +34,8 @@ record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
         long width = widthMillis == 0 ? roundWidth(last - first) : widthMillis;
         long count = lastNanos < firstNanos ? 0 : Math.floorDiv(last, width) - Math.floorDiv(first, width) + 1;
         if (count > COUNT_MAX) {
-            throw LogCommandRequest.invalid("a histogram has at most " + COUNT_MAX + " steps, and this one would have " + count
-                    + "; raise step_ms or choose a shorter range");
+            throw LogCommandRequest.invalid("a histogram has at most " + COUNT_MAX + " steps, and this one would have "
+                    + count + "; raise step_ms or choose a shorter range");
         }
         return new HistogramTimeSteps(Math.floorDiv(first, width) * width, width, (int) count);
     }

@@ -3,8 +3,8 @@ package io.synap.analysis.search;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.LogCommandRequest;
-import io.synap.analysis.index.SearchCriteria;
 import io.synap.analysis.index.IndexSearch;
+import io.synap.analysis.index.SearchCriteria;
 import io.synap.analysis.meaning.SemanticPatternSearch;
 import io.synap.analysis.store.LogProjectStore;
 import java.time.Duration;
@@ -28,7 +28,10 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
     private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
 
     /** @param finder gives the patterns for a query and a limit */
-    static LogSearchQuery of(LogProjectStore store, LogCommandRequest request, BiFunction<String, Integer, SemanticPatternSearch.Result> finder) {
+    static LogSearchQuery of(
+            LogProjectStore store,
+            LogCommandRequest request,
+            BiFunction<String, Integer, SemanticPatternSearch.Result> finder) {
         String mode = request.text("mode", "text");
         if (!Set.of("text", "meaning", "both").contains(mode)) {
             throw LogCommandRequest.invalid("mode must be text, meaning or both");
@@ -49,7 +52,8 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             throw LogCommandRequest.invalid("the mode " + mode + " needs a question in q");
         }
         SemanticPatternSearch.Result found = finder.apply(text, most);
-        List<String> ids = found.matches().stream().map(SemanticPatternSearch.Match::id).toList();
+        List<String> ids =
+                found.matches().stream().map(SemanticPatternSearch.Match::id).toList();
         return new LogSearchQuery(
                 SearchCriteria.of(store, request.project(), arguments, mode.equals("both"), ids),
                 found.matches(),

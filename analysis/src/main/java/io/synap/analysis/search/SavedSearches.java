@@ -1,17 +1,17 @@
 package io.synap.analysis.search;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.meaning.SemanticPatternSearch;
 import io.synap.analysis.records.LogRecordQuery;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -54,16 +54,18 @@ public final class SavedSearches {
             "project:string id:string name:string description:string query:object created_ms:integer"
                     + " updated_ms:integer";
 
-    private static final LogCommand CREATE = LogCommand.of("logs.create_search", ProjectPermission.CONFIGURE, "Saves a search.")
+    private static final LogCommand CREATE = LogCommand.of(
+                    "logs.create_search", ProjectPermission.CONFIGURE, "Saves a search.")
             .at("POST", ALL)
             .takes("project:string id:string name?:string description?:string query:object")
             .answers(SHOWN)
             .status(201);
-    private static final LogCommand LIST =
-            FIELDS.declare(LogCommand.of("logs.list_searches", ProjectPermission.READ, "Lists the saved searches of a project.")
+    private static final LogCommand LIST = FIELDS.declare(
+            LogCommand.of("logs.list_searches", ProjectPermission.READ, "Lists the saved searches of a project.")
                     .at("GET", ALL)
                     .takes("project:string"));
-    private static final LogCommand GET = LogCommand.of("logs.get_search", ProjectPermission.READ, "Shows a saved search.")
+    private static final LogCommand GET = LogCommand.of(
+                    "logs.get_search", ProjectPermission.READ, "Shows a saved search.")
             .at("GET", ONE)
             .takes("project:string id:string")
             .answers(SHOWN);
@@ -77,7 +79,8 @@ public final class SavedSearches {
             .at("DELETE", ONE)
             .takes("project:string id:string")
             .answers("id:string deleted:boolean");
-    private static final LogCommand RUN = LogCommand.of("logs.run_search", ProjectPermission.READ, "Runs a saved search.")
+    private static final LogCommand RUN = LogCommand.of(
+                    "logs.run_search", ProjectPermission.READ, "Runs a saved search.")
             .at("GET", ONE + "/run")
             .takes("project:string id:string from?:any to?:any last_ms?:integer count?:boolean order?:string"
                     + " limit?:integer offset?:integer cursor?:string")
@@ -192,7 +195,8 @@ public final class SavedSearches {
     private LogCommandReply delete(LogCommandRequest request) {
         Saved saved = find(request);
         catalogue.remove(KIND, saved.project(), saved.id());
-        return LogCommandReply.of(SnakeCaseJson.MAPPER.createObjectNode().put("id", saved.id()).put("deleted", true));
+        return LogCommandReply.of(
+                SnakeCaseJson.MAPPER.createObjectNode().put("id", saved.id()).put("deleted", true));
     }
 
     /** A range in the request replaces the saved one. */

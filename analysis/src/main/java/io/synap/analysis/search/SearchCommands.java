@@ -3,20 +3,20 @@ package io.synap.analysis.search;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.index.SearchCriteria;
+import io.synap.analysis.index.IndexSearch;
 import io.synap.analysis.index.IndexStatus;
 import io.synap.analysis.index.LogIndex;
-import io.synap.analysis.index.IndexSearch;
+import io.synap.analysis.index.SearchCriteria;
 import io.synap.analysis.meaning.SemanticPatternSearch;
-import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.records.FilteredRecordScan;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.util.List;
 import java.util.Map;
 
@@ -26,14 +26,18 @@ public final class SearchCommands {
     private static final String DESCRIPTION = " timed_out:boolean partial:boolean index:object patterns?:array";
 
     static final LogCommand SEARCH = LogRecordQuery.declare(LogCommand.of(
-                    "logs.search", ProjectPermission.READ, "Finds records by time, fields, words or meaning, the newest first.")
+                    "logs.search",
+                    ProjectPermission.READ,
+                    "Finds records by time, fields, words or meaning, the newest first.")
             .at("GET", PATH)
             .takes(LogSearchQuery.ARGUMENTS + " count?:boolean row_cursors?:boolean"));
-    private static final LogCommand HISTOGRAM = FilteredRecordScan.declare(
-            LogCommand.of("logs.histogram", ProjectPermission.READ, "Counts the records that a search finds by steps of time.")
-                    .at("GET", PATH + "/histogram")
-                    .takes(LogSearchQuery.ARGUMENTS + " step_ms?:integer by?:string groups?:integer")
-                    .answers("by:string step_ms:integer total:integer groups:array buckets:array" + DESCRIPTION));
+    private static final LogCommand HISTOGRAM = FilteredRecordScan.declare(LogCommand.of(
+                    "logs.histogram",
+                    ProjectPermission.READ,
+                    "Counts the records that a search finds by steps of time.")
+            .at("GET", PATH + "/histogram")
+            .takes(LogSearchQuery.ARGUMENTS + " step_ms?:integer by?:string groups?:integer")
+            .answers("by:string step_ms:integer total:integer groups:array buckets:array" + DESCRIPTION));
     private static final LogCommand VALUES = FilteredRecordScan.declare(LogCommand.of(
                     "logs.top_values",
                     ProjectPermission.READ,
@@ -42,7 +46,9 @@ public final class SearchCommands {
             .takes(LogSearchQuery.ARGUMENTS + " field:string limit?:integer")
             .answers("field:string total:integer missing:integer distinct:integer values:array" + DESCRIPTION));
     private static final LogCommand STATUS = LogCommand.of(
-                    "logs.index_status", ProjectPermission.READ, "Shows how much of a project the search index of this node has.")
+                    "logs.index_status",
+                    ProjectPermission.READ,
+                    "Shows how much of a project the search index of this node has.")
             .at("GET", PATH + "/index")
             .takes("project:string")
             .answers("state:string reason:any behind_batches:integer behind_ms:integer records:integer"
@@ -129,8 +135,8 @@ public final class SearchCommands {
         int shown = (int) request.integer("limit", 10, 1, 1000);
         LogSearchQuery question = question(request);
         try (IndexSearch search = start(question.criteria())) {
-            List<FieldValueCounts.Group> all =
-                    new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE).count(search, store.rooms(request.project()));
+            List<FieldValueCounts.Group> all = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)
+                    .count(search, store.rooms(request.project()));
             List<FieldValueCounts.Group> named = largest(all, VALUES_MAX);
             ObjectNode json = SnakeCaseJson.MAPPER
                     .createObjectNode()
@@ -158,7 +164,8 @@ public final class SearchCommands {
     }
 
     private LogCommandReply status(LogCommandRequest request) {
-        try (IndexSearch search = start(SearchCriteria.of(store, request.project(), SnakeCaseJson.MAPPER.createObjectNode()))) {
+        try (IndexSearch search =
+                start(SearchCriteria.of(store, request.project(), SnakeCaseJson.MAPPER.createObjectNode()))) {
             long records = search.count();
             IndexStatus status = search.lag().status();
             ObjectNode json = search.lag()

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
-import io.synap.analysis.index.SearchHit;
 import io.synap.analysis.index.IndexSearch;
+import io.synap.analysis.index.SearchHit;
 import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.records.LogRecordQuery.Found;
 import java.util.ArrayList;
@@ -70,8 +70,8 @@ final class SearchResultPage {
         if (total == null && counts) {
             total = search.count();
         }
-        LogCommandReply.Value reply =
-                ListQuerySchema.page(request, records, search.isTimedOut() ? null : total, next == null ? null : cursor(next));
+        LogCommandReply.Value reply = ListQuerySchema.page(
+                request, records, search.isTimedOut() ? null : total, next == null ? null : cursor(next));
         if (request.flag(ListQuerySchema.ROW_CURSORS)) {
             ArrayNode cursors = reply.json().withArray("/metadata/" + ListQuerySchema.ROW_CURSORS);
             hits.forEach(hit -> cursors.add(cursor(hit)));

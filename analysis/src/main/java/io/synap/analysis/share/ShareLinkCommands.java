@@ -1,8 +1,8 @@
 package io.synap.analysis.share;
 
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
@@ -34,7 +34,9 @@ public final class ShareLinkCommands {
             + " expires_ms:integer viewed_ms:any revoked_ms:any";
 
     private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_share", ProjectPermission.CONFIGURE, "Creates a link that shows an analysis without a login.")
+                    "logs.create_share",
+                    ProjectPermission.CONFIGURE,
+                    "Creates a link that shows an analysis without a login.")
             .at("POST", ALL)
             .takes("project:string analysis_id:string name?:string expires_in_ms?:integer password?:string"
                     + " max_views?:integer redact?:boolean")
@@ -42,10 +44,13 @@ public final class ShareLinkCommands {
             .status(201);
     private static final LogCommand LIST = fields(() -> 0)
             .declare(LogCommand.of(
-                            "logs.list_shares", ProjectPermission.READ, "Lists the share links of a project, the newest first.")
+                            "logs.list_shares",
+                            ProjectPermission.READ,
+                            "Lists the share links of a project, the newest first.")
                     .at("GET", ALL)
                     .takes("project:string"));
-    private static final LogCommand REVOKE = LogCommand.of("logs.revoke_share", ProjectPermission.CONFIGURE, "Ends a share link.")
+    private static final LogCommand REVOKE = LogCommand.of(
+                    "logs.revoke_share", ProjectPermission.CONFIGURE, "Ends a share link.")
             .at("DELETE", ALL + "/{id}")
             .takes("project:string id:string")
             .answers(SHOWN);
@@ -70,7 +75,8 @@ public final class ShareLinkCommands {
         this.store = store;
         this.settings = store.settings().links();
         this.links = new ShareLinkStore(store);
-        this.site = new ShareLinkRequest.Site(store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
+        this.site =
+                new ShareLinkRequest.Site(store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
     }
 
     public Map<LogCommand, LogCommandHandler> handlers() {
@@ -96,7 +102,9 @@ public final class ShareLinkCommands {
                 .text("name", ShareLink::name)
                 .ranked(
                         "status",
-                        Stream.of(ShareLink.Status.values()).map(ShareLink.Status::text).toList(),
+                        Stream.of(ShareLink.Status.values())
+                                .map(ShareLink.Status::text)
+                                .toList(),
                         link -> link.status(now.getAsLong()).text())
                 .text("created_by", ShareLink::createdBy)
                 .integer("views", ShareLink::views)
@@ -112,7 +120,8 @@ public final class ShareLinkCommands {
         requireSharing("an administrator can set logs.sharing to true");
         String name = request.text("name", "").strip();
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw LogCommandRequest.invalid("name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+            throw LogCommandRequest.invalid(
+                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
         long life = life(request);
         long maxViews = request.integer("max_views", 0, 1, VIEWS_MAX);

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.RetryAfterException;
-import io.synap.analysis.export.ReportExporter;
 import io.synap.analysis.export.ExportFormat;
+import io.synap.analysis.export.ReportExporter;
 import io.synap.analysis.report.CompletedAnalysis;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayOutputStream;
@@ -25,7 +25,12 @@ import org.jspecify.annotations.Nullable;
 /** One request for a link, from its token to the report. Confined to one thread. */
 final class ShareLinkRequest {
     /** What all visits of a server use. */
-    record Site(LogProjectStore store, ShareLinkStore links, ShareLinkRateLimiter guard, SharePasswordHasher passwords, ReportExporter exports) {}
+    record Site(
+            LogProjectStore store,
+            ShareLinkStore links,
+            ShareLinkRateLimiter guard,
+            SharePasswordHasher passwords,
+            ReportExporter exports) {}
 
     /** Enough for the longest password with every character escaped. */
     private static final int BODY_BYTES_MAX = 16 * 1024;
@@ -140,7 +145,8 @@ final class ShareLinkRequest {
     }
 
     private ExportFormat format() {
-        return switch (request.text("format", accepts(ExportFormat.JSON) && !accepts(ExportFormat.HTML) ? "json" : "html")) {
+        return switch (request.text(
+                "format", accepts(ExportFormat.JSON) && !accepts(ExportFormat.HTML) ? "json" : "html")) {
             case "html" -> ExportFormat.HTML;
             case "json" -> ExportFormat.JSON;
             default -> throw LogCommandRequest.invalid("format must be html or json");
@@ -151,7 +157,8 @@ final class ShareLinkRequest {
     private String password() throws IOException {
         byte[] body = request.body().readNBytes(BODY_BYTES_MAX + 1);
         if (body.length > BODY_BYTES_MAX) {
-            throw LogCommandRequest.invalid("the body has at most " + BODY_BYTES_MAX + " bytes; send only the password");
+            throw LogCommandRequest.invalid(
+                    "the body has at most " + BODY_BYTES_MAX + " bytes; send only the password");
         }
         String text = new String(body, StandardCharsets.UTF_8);
         try {
@@ -165,7 +172,8 @@ final class ShareLinkRequest {
                             .findFirst()
                             .orElse("");
         } catch (UncheckedIOException | IllegalArgumentException malformed) {
-            throw LogCommandRequest.invalid("the body must be a JSON object or a URL-encoded form with the field password");
+            throw LogCommandRequest.invalid(
+                    "the body must be a JSON object or a URL-encoded form with the field password");
         }
     }
 
@@ -179,7 +187,8 @@ final class ShareLinkRequest {
                 .tryPassword(
                         network,
                         link,
-                        () -> ShareLinkCommands.await(site.passwords().matches(link.passwordHash(), password, network)))) {
+                        () -> ShareLinkCommands.await(
+                                site.passwords().matches(link.passwordHash(), password, network)))) {
             throw refusal(
                     ErrorCode.SHARE_PASSWORD,
                     "wrong_password",
@@ -191,7 +200,12 @@ final class ShareLinkRequest {
     private LogCommandReply report(ShareLink link, ExportFormat format) throws IOException {
         ByteArrayOutputStream report = new ByteArrayOutputStream();
         site.exports()
-                .write(link.project(), link.analysisId(), format, new ReportExporter.Options(link.redacted(), true), report);
+                .write(
+                        link.project(),
+                        link.analysisId(),
+                        format,
+                        new ReportExporter.Options(link.redacted(), true),
+                        report);
         if (request.caller().isGone()) {
             throw new IOException("the client has left");
         }

@@ -1,7 +1,7 @@
 package io.synap.analysis.share;
 
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

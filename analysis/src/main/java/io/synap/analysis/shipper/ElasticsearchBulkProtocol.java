@@ -48,7 +48,8 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
     }
 
     @Override
-    public LogCommandReply.Bytes receive(LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+    public LogCommandReply.Bytes receive(
+            LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         byte[] body = payload.bytes();
         String index = request.text("index", "");
         StringBuilder items = new StringBuilder();
@@ -79,8 +80,8 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
     /** Null if the line is no action. */
     private static @Nullable Action action(byte[] body, int at, String defaultIndex) {
         try {
-            LazyJsonValue action =
-                    LazyJsonValue.object(body, at, LazyJsonValue.lineEnd(body, at)).after(null);
+            LazyJsonValue action = LazyJsonValue.object(body, at, LazyJsonValue.lineEnd(body, at))
+                    .after(null);
             if (action == null || !ACTIONS.contains(action.name())) {
                 return null;
             }

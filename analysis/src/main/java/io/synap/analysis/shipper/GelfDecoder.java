@@ -29,7 +29,8 @@ public final class GelfDecoder {
         // The header of zlib names its method in the low bits of the first byte.
         boolean isZlib = message.length > 0 && (message[0] & 0x0f) == 8;
         try {
-            byte[] json = new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, bytes -> {}).bytes();
+            byte[] json =
+                    new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, bytes -> {}).bytes();
             return decode(LazyJsonValue.object(json, 0, json.length));
         } catch (IOException damaged) {
             throw malformed("the message cannot be decompressed: " + damaged.getMessage());

@@ -15,7 +15,8 @@ final class GelfHttpProtocol implements IngestProtocol {
     }
 
     @Override
-    public LogCommandReply.Bytes receive(LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+    public LogCommandReply.Bytes receive(
+            LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         byte[] body = payload.bytes();
         boolean isOne = isOneValue(body);
         for (int at = 0; at < body.length; ) {

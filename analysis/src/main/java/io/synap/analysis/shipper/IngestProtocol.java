@@ -14,7 +14,8 @@ interface IngestProtocol {
     String name();
 
     /** Reads the lines, commits them and answers. */
-    LogCommandReply.Bytes receive(LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException;
+    LogCommandReply.Bytes receive(LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch)
+            throws IOException;
 
     /** The answer to a request that has failed as a whole. */
     default LogCommandReply.Bytes refuse(LogCommandRequest request, int status, String code, String message) {

@@ -3,12 +3,12 @@ package io.synap.analysis.shipper;
 import static io.synap.analysis.command.LogCommand.PROJECT;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.command.StorageErrorMapper;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.command.StorageErrorMapper;
 import io.synap.analysis.ingest.LogIngester;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.client.error.SynapClientException;
@@ -25,11 +25,14 @@ import java.util.concurrent.Semaphore;
 public final class LogLineIngestCommands {
     private static final String RECEIPT = "accepted:integer rejected:integer cut:integer errors:array";
 
-    private static final LogCommand INGEST = LogCommand.of("logs.ingest", ProjectPermission.WRITE, "Adds lines to a project.")
+    private static final LogCommand INGEST = LogCommand.of(
+                    "logs.ingest", ProjectPermission.WRITE, "Adds lines to a project.")
             .takes("project:string source?:string lines:array")
             .answers(RECEIPT);
     private static final LogCommand PUSH = LogCommand.of(
-                    "logs.push", ProjectPermission.WRITE, "Adds the lines of a body to a project: text, NDJSON or JSON.")
+                    "logs.push",
+                    ProjectPermission.WRITE,
+                    "Adds the lines of a body to a project: text, NDJSON or JSON.")
             .at("POST", PROJECT + "/logs")
             .takes("project:string source?:string")
             .answers(RECEIPT)
@@ -52,7 +55,10 @@ public final class LogLineIngestCommands {
             .at("POST", ELASTICSEARCH + "/{index}/_bulk");
 
     private static final LogCommand BULK_INFO = at(
-                    LogCommand.of("logs.bulk_info", ProjectPermission.WRITE, "Answers the checks of Elasticsearch's clients."),
+                    LogCommand.of(
+                            "logs.bulk_info",
+                            ProjectPermission.WRITE,
+                            "Answers the checks of Elasticsearch's clients."),
                     "GET",
                     "/_cat/health",
                     "/_cluster/health")
@@ -77,7 +83,8 @@ public final class LogLineIngestCommands {
 
     private final LogProjectStore store;
     private final Semaphore waiters = new Semaphore(WAITERS_MAX);
-    private final IngestHeapBudget budget = new IngestHeapBudget(Runtime.getRuntime().maxMemory() / 5);
+    private final IngestHeapBudget budget =
+            new IngestHeapBudget(Runtime.getRuntime().maxMemory() / 5);
 
     public LogLineIngestCommands(LogProjectStore store) {
         this.store = store;
@@ -95,7 +102,10 @@ public final class LogLineIngestCommands {
     }
 
     private static LogCommand foreign(String name, String protocol, String arguments, String... paths) {
-        return at(LogCommand.of(name, ProjectPermission.WRITE, "Adds lines to a project, with " + protocol + "."), "POST", paths)
+        return at(
+                        LogCommand.of(name, ProjectPermission.WRITE, "Adds lines to a project, with " + protocol + "."),
+                        "POST",
+                        paths)
                 .takes("project?:string source?:string" + arguments)
                 .answersAs("application/json", "application/x-protobuf", "text/plain")
                 .reading(LogCommand.Body.BYTES);
@@ -156,7 +166,8 @@ public final class LogLineIngestCommands {
     private static LogCommandReply refuse(IngestProtocol protocol, LogCommandRequest request, SynapException failed) {
         ErrorCode code = failed.code();
         int status = code.httpStatus() >= 500 ? 503 : code.httpStatus();
-        LogCommandReply.Bytes refusal = protocol.refuse(request, status, code.name(), String.valueOf(failed.getMessage()));
+        LogCommandReply.Bytes refusal =
+                protocol.refuse(request, status, code.name(), String.valueOf(failed.getMessage()));
         Map<String, String> headers = new HashMap<>(refusal.headers());
         if (IngestProtocol.isTemporary(status)) {
             headers.put("Retry-After", RETRY_SECONDS);
@@ -176,7 +187,8 @@ public final class LogLineIngestCommands {
         return budget.share(request.heap());
     }
 
-    private LogIngestBatch open(LogCommandRequest request, String project, String protocol, IngestHeapBudget.Reservation heap) {
+    private LogIngestBatch open(
+            LogCommandRequest request, String project, String protocol, IngestHeapBudget.Reservation heap) {
         String source = LogProjectStore.checkId("source", request.text("source", protocol));
         LogIngester ingester = new LogIngester(store, project, source, protocol);
         boolean waits = waiters.tryAcquire();

@@ -41,7 +41,8 @@ final class LokiPushProtocol implements IngestProtocol {
     }
 
     @Override
-    public LogCommandReply.Bytes receive(LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+    public LogCommandReply.Bytes receive(
+            LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         byte[] body = payload.bytes();
         if (isJson(IngestTextDecoder.contentType(request), body)) {
             readJson(LazyJsonValue.object(body, 0, body.length), ingestBatch);

@@ -66,7 +66,9 @@ final class OtlpAnyValue {
             throw malformed("a value is nested more than " + DEPTH_MAX + " times");
         }
         json.append(isMap ? '{' : '[');
-        for (String comma = ""; json.length() <= LogLineReader.LINE_BYTES_MAX && values.find(1, "values"); comma = ",") {
+        for (String comma = "";
+                json.length() <= LogLineReader.LINE_BYTES_MAX && values.find(1, "values");
+                comma = ",") {
             json.append(comma);
             ProtobufFieldReader element = values.message();
             if (isMap) {

@@ -62,7 +62,8 @@ final class OtlpLogsProtocol implements IngestProtocol {
     }
 
     @Override
-    public LogCommandReply.Bytes receive(LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+    public LogCommandReply.Bytes receive(
+            LogCommandRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         ProtobufFieldReader export = export(request, payload.bytes());
         while (export.find(1, "resourceLogs")) {
             ingestBatch.readGroup(() -> readResource(export.message(), ingestBatch));
@@ -107,7 +108,8 @@ final class OtlpLogsProtocol implements IngestProtocol {
         }
     }
 
-    private static void readScope(ProtobufFieldReader logs, LogAttributeCollector resource, LogIngestBatch ingestBatch) {
+    private static void readScope(
+            ProtobufFieldReader logs, LogAttributeCollector resource, LogIngestBatch ingestBatch) {
         LogAttributeCollector scope = new LogAttributeCollector();
         if (logs.find(1, "scope")) {
             for (ProtobufFieldReader fields = logs.message(); fields.next(); ) {
@@ -125,7 +127,8 @@ final class OtlpLogsProtocol implements IngestProtocol {
         }
     }
 
-    private static RawLogLine line(ProtobufFieldReader record, LogAttributeCollector scope, LogAttributeCollector resource) {
+    private static RawLogLine line(
+            ProtobufFieldReader record, LogAttributeCollector scope, LogAttributeCollector resource) {
         String body = "";
         String severityText = "";
         long timeNanos = 0;

@@ -2,8 +2,8 @@ package io.synap.analysis.shipper;
 
 import io.synap.analysis.redaction.TextRedactor;
 import io.synap.analysis.request.HttpCapture;
-import io.synap.analysis.request.RequestBatchEncoder;
 import io.synap.analysis.request.HttpRequestRecord;
+import io.synap.analysis.request.RequestBatchEncoder;
 import io.synap.analysis.request.RequestRecordStore;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.RedactionSettings;

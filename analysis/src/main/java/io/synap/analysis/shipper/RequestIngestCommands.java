@@ -2,8 +2,8 @@ package io.synap.analysis.shipper;
 
 import static io.synap.analysis.command.LogCommand.PROJECT;
 
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
@@ -43,7 +43,8 @@ public final class RequestIngestCommands {
     private final GeoLocator geography;
     private final HttpCapture.Sink captures;
 
-    public RequestIngestCommands(LogProjectStore store, LogLineIngestCommands shippers, GeoLocator geography, HttpCapture.Sink captures) {
+    public RequestIngestCommands(
+            LogProjectStore store, LogLineIngestCommands shippers, GeoLocator geography, HttpCapture.Sink captures) {
         this.store = store;
         this.shippers = shippers;
         this.geography = geography;
@@ -67,8 +68,9 @@ public final class RequestIngestCommands {
         RequestIngestBatch.Receipt receipt = receive(
                 request,
                 "otlp",
-                (body, shipment) ->
-                        new OtlpSpanDecoder(shipment, geography, store.clock().millis()).read(OtlpLogsProtocol.export(request, body)));
+                (body, shipment) -> new OtlpSpanDecoder(
+                                shipment, geography, store.clock().millis())
+                        .read(OtlpLogsProtocol.export(request, body)));
         String message = receipt.rejected() == 0
                 ? ""
                 : receipt.rejected() + " spans were rejected; the first has index "
@@ -78,7 +80,8 @@ public final class RequestIngestCommands {
     }
 
     private RequestIngestBatch.Receipt receive(
-            LogCommandRequest request, String protocol, BiConsumer<byte[], RequestIngestBatch> reader) throws IOException {
+            LogCommandRequest request, String protocol, BiConsumer<byte[], RequestIngestBatch> reader)
+            throws IOException {
         String project = shippers.project(request);
         geography.refresh();
         try (IngestHeapBudget.Reservation heap = shippers.share(request)) {

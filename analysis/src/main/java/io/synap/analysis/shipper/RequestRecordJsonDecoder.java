@@ -1,11 +1,11 @@
 package io.synap.analysis.shipper;
 
 import io.synap.analysis.command.LogCommandRequest;
-import io.synap.analysis.geo.GeoLocator;
 import io.synap.analysis.geo.GeoLocationParser;
+import io.synap.analysis.geo.GeoLocator;
 import io.synap.analysis.parse.CharScanner;
-import io.synap.analysis.request.HttpCapture;
 import io.synap.analysis.request.GeoLocation;
+import io.synap.analysis.request.HttpCapture;
 import io.synap.protocol.error.SynapException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +41,8 @@ final class RequestRecordJsonDecoder {
         boolean hasLines = saysLines || startsAsLines(body);
         for (int at = LazyJsonValue.skipBlanks(body, 0, body.length); at < body.length; ) {
             int start = at;
-            int end = hasLines ? LazyJsonValue.lineEnd(body, at) : readValue(LazyJsonValue.first(body, at, body.length));
+            int end =
+                    hasLines ? LazyJsonValue.lineEnd(body, at) : readValue(LazyJsonValue.first(body, at, body.length));
             if (hasLines) {
                 shipment.read(() -> add(LazyJsonValue.object(body, start, end)));
             }
@@ -134,8 +135,8 @@ final class RequestRecordJsonDecoder {
         if (!List.of("", "text", "base64").contains(encoding)) {
             throw LogCommandRequest.invalid(name + "_encoding must be text or base64");
         }
-        boolean isCut =
-                text(capture, name + "_truncated").equals("true") || (body != null && body.length() > IngestTextDecoder.BYTES_MAX);
+        boolean isCut = text(capture, name + "_truncated").equals("true")
+                || (body != null && body.length() > IngestTextDecoder.BYTES_MAX);
         return new HttpCapture.Body(body == null ? "" : body.text(), encoding.equals("base64"), isCut);
     }
 

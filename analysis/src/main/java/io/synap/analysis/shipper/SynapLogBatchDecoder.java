@@ -71,7 +71,8 @@ final class SynapLogBatchDecoder {
         int at = start;
         try {
             while (at < bytes.length) {
-                LazyJsonValue value = LazyJsonValue.first(bytes, at, bytes.length).checked();
+                LazyJsonValue value =
+                        LazyJsonValue.first(bytes, at, bytes.length).checked();
                 int next = LazyJsonValue.skipBlanks(bytes, value.end(), bytes.length);
                 if (at == start && next < bytes.length) {
                     int lineEnd = LazyJsonValue.lineEnd(bytes, start);
@@ -117,7 +118,8 @@ final class SynapLogBatchDecoder {
             }
         }
         if (hasArguments && lines.isArray()) {
-            throw LogCommandRequest.invalid("the project belongs in the path, and the source in the query: ?source=NAME");
+            throw LogCommandRequest.invalid(
+                    "the project belongs in the path, and the source in the query: ?source=NAME");
         }
         return lines;
     }

@@ -80,7 +80,8 @@ record LogFileCursor(long offset, long head, long tail, boolean skipping, String
                 break;
             }
             if (!skips) {
-                receiver.line(LogLineReader.text(bytes, at, Math.min(end - at, LogLineReader.LINE_BYTES_MAX), charset), cut);
+                receiver.line(
+                        LogLineReader.text(bytes, at, Math.min(end - at, LogLineReader.LINE_BYTES_MAX), charset), cut);
             }
             skips = end == limit && (cut || skips);
             at = Math.min(limit, end + feed.length);

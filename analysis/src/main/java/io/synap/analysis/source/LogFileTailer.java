@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.source.LogFileFinder.Found;
 import io.synap.analysis.source.LogFileFinder.Open;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.IngestProblem;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -98,7 +98,13 @@ final class LogFileTailer implements LogSourceInput {
      *
      * @param sources how many are running
      */
-    LogFileTailer(LogFileFinder folder, boolean fromEnd, LogSourceSink to, SourceHeapBudget memory, Clock clock, LongSupplier sources)
+    LogFileTailer(
+            LogFileFinder folder,
+            boolean fromEnd,
+            LogSourceSink to,
+            SourceHeapBudget memory,
+            Clock clock,
+            LongSupplier sources)
             throws IOException {
         this.folder = folder;
         this.fromEnd = fromEnd;
@@ -152,7 +158,8 @@ final class LogFileTailer implements LogSourceInput {
         String awaited = folder.hasPattern() ? "a file that matches the pattern" : "the file, which does not exist";
         status = current.isEmpty() ? LogSourceStatus.running("it waits for " + awaited) : LogSourceStatus.RUNNING;
         if (seen.size() > current.size()) {
-            status = LogSourceStatus.running("it follows only the newest " + current.size() + " files that match the pattern");
+            status = LogSourceStatus.running(
+                    "it follows only the newest " + current.size() + " files that match the pattern");
         }
         for (Followed each : List.copyOf(files)) {
             if (!each.file.has(each.cursor)) {

@@ -1,16 +1,16 @@
 package io.synap.analysis.source;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogSourceDefinition;
 import io.synap.analysis.store.LogSourceProgress;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -59,12 +59,15 @@ public final class LogSourceCommands {
             .at("GET", ONE)
             .takes(NAMED)
             .answers(SHOWN);
-    private static final LogCommand STOP = LogCommand.of("logs.stop_source", ProjectPermission.CONFIGURE, "Stops a source.")
+    private static final LogCommand STOP = LogCommand.of(
+                    "logs.stop_source", ProjectPermission.CONFIGURE, "Stops a source.")
             .at("POST", ONE + "/stop")
             .takes(NAMED)
             .answers(SHOWN);
     private static final LogCommand START = LogCommand.of(
-                    "logs.start_source", ProjectPermission.CONFIGURE, "Starts a source that is stopped, failing or deleted softly.")
+                    "logs.start_source",
+                    ProjectPermission.CONFIGURE,
+                    "Starts a source that is stopped, failing or deleted softly.")
             .at("POST", ONE + "/start")
             .takes(NAMED)
             .answers(SHOWN);
@@ -104,7 +107,8 @@ public final class LogSourceCommands {
         var _ = store.catalogue().project(request.project());
         String name = request.text("name", "");
         String id = LogProjectStore.isId(name) ? name : UUID.randomUUID().toString();
-        LogSourceDefinition source = SourceDefinitionParser.of(request, id, store.clock().millis());
+        LogSourceDefinition source =
+                SourceDefinitionParser.of(request, id, store.clock().millis());
         sources.create(source);
         return show(source);
     }
@@ -133,7 +137,8 @@ public final class LogSourceCommands {
     }
 
     private Row row(LogSourceDefinition source, Map<String, LogSourceProgress> counts) {
-        return new Row(source, sources.status(source), counts.getOrDefault(source.id(), LogSourceProgress.none(source.id())));
+        return new Row(
+                source, sources.status(source), counts.getOrDefault(source.id(), LogSourceProgress.none(source.id())));
     }
 
     private static ObjectNode json(Row row) {

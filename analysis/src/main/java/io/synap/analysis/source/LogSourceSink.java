@@ -2,8 +2,8 @@ package io.synap.analysis.source;
 
 import io.synap.analysis.ingest.LogIngester;
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.IngestProblem;
+import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogSourceDefinition;
 
 /** A source's project, as the sink for its lines and its position. Its methods wait for the server. Thread-safe. */

@@ -2,10 +2,10 @@ package io.synap.analysis.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.WorkerControlEvent;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.LogSourceDefinition;
+import io.synap.analysis.store.MetadataStore;
+import io.synap.analysis.store.WorkerControlEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -119,7 +119,9 @@ public final class LogSourceSupervisor {
      * @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND
      */
     LogSourceDefinition find(String project, String id) {
-        return catalogue.find(LogSourceDefinition.KIND, catalogue.project(project).id(), id).orElseThrow(() -> notFound(id));
+        return catalogue
+                .find(LogSourceDefinition.KIND, catalogue.project(project).id(), id)
+                .orElseThrow(() -> notFound(id));
     }
 
     static SynapException notFound(String id) {
@@ -184,7 +186,11 @@ public final class LogSourceSupervisor {
 
     private void put(LogSourceDefinition source) {
         var _ = catalogue.exclusively(() -> {
-            catalogue.put(LogSourceDefinition.KIND, catalogue.project(source.project()).id(), source.id(), source);
+            catalogue.put(
+                    LogSourceDefinition.KIND,
+                    catalogue.project(source.project()).id(),
+                    source.id(),
+                    source);
             return source;
         });
     }

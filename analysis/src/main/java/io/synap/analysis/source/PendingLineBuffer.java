@@ -1,8 +1,8 @@
 package io.synap.analysis.source;
 
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.IngestProblem;
+import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;

@@ -98,7 +98,8 @@ final class ProcessOutputReader implements LogSourceInput {
                 .name("synap-source-" + stream)
                 .start(() -> MessageFramer.read(pipe, MessageFramer.Framing.LINES, memory, (bytes, length, cut) -> {
                     outbox.count(IngestProblem.CUT, cut ? 1 : 0);
-                    outbox.put(new RawLogLine(LogLineReader.text(bytes, 0, length, UTF_8), stream, 0, attributes, false));
+                    outbox.put(
+                            new RawLogLine(LogLineReader.text(bytes, 0, length, UTF_8), stream, 0, attributes, false));
                 }));
     }
 

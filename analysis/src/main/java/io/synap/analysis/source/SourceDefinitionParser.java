@@ -38,7 +38,9 @@ final class SourceDefinitionParser {
     static LogSourceDefinition of(LogCommandRequest request, String id, long nowMillis) {
         LogSourceType type = LogSourceType.named(request.text("type"))
                 .orElseThrow(() -> LogCommandRequest.invalid("type must be one of "
-                        + Stream.of(LogSourceType.values()).map(LogSourceType::text).toList()));
+                        + Stream.of(LogSourceType.values())
+                                .map(LogSourceType::text)
+                                .toList()));
         for (String field : ARGUMENTS.split(" ", -1)) {
             String name = field.substring(0, field.indexOf('?'));
             if (request.has(name) && !type.takes(name)) {
@@ -102,7 +104,8 @@ final class SourceDefinitionParser {
         } catch (IllegalArgumentException malformed) {
             throw LogCommandRequest.invalid("path is neither the name of a file nor a pattern");
         }
-        throw LogCommandRequest.invalid("path must be absolute, without . and .., and only its last part can be a pattern");
+        throw LogCommandRequest.invalid(
+                "path must be absolute, without . and .., and only its last part can be a pattern");
     }
 
     private static String url(String text) {

@@ -35,7 +35,13 @@ final class SyslogGelfListener implements LogSourceInput {
     private LogSourceNetwork.@Nullable Port udp;
     private long lostDatagrams;
 
-    SyslogGelfListener(LogSourceDefinition source, String host, LogSourceNetwork network, SourceHeapBudget memory, PendingLineBuffer outbox) throws IOException {
+    SyslogGelfListener(
+            LogSourceDefinition source,
+            String host,
+            LogSourceNetwork network,
+            SourceHeapBudget memory,
+            PendingLineBuffer outbox)
+            throws IOException {
         this.memory = memory;
         this.outbox = outbox;
         this.isGelf = source.type().equals(LogSourceType.GELF.text());
@@ -50,10 +56,14 @@ final class SyslogGelfListener implements LogSourceInput {
     }
 
     private void connection(InputStream in) {
-        MessageFramer.read(in, isGelf ? MessageFramer.Framing.GELF : MessageFramer.Framing.SYSLOG, memory, (bytes, length, cut) -> {
-            outbox.count(IngestProblem.CUT, cut && !isGelf ? 1 : 0);
-            decode(bytes, length, outbox::put);
-        });
+        MessageFramer.read(
+                in,
+                isGelf ? MessageFramer.Framing.GELF : MessageFramer.Framing.SYSLOG,
+                memory,
+                (bytes, length, cut) -> {
+                    outbox.count(IngestProblem.CUT, cut && !isGelf ? 1 : 0);
+                    decode(bytes, length, outbox::put);
+                });
     }
 
     private void datagram(InetAddress sender, byte[] datagram) {
@@ -73,7 +83,9 @@ final class SyslogGelfListener implements LogSourceInput {
         }
         try {
             to.accept(
-                    isGelf ? GelfDecoder.decode(Arrays.copyOf(bytes, length)) : syslog(LogLineReader.text(bytes, 0, end, UTF_8)));
+                    isGelf
+                            ? GelfDecoder.decode(Arrays.copyOf(bytes, length))
+                            : syslog(LogLineReader.text(bytes, 0, end, UTF_8)));
         } catch (SynapException malformed) {
             outbox.count(IngestProblem.REJECTED, 1);
         }

@@ -3,9 +3,9 @@ package io.synap.analysis.source;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.IngestProblem;
 import io.synap.analysis.store.LogSourceDefinition;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -56,7 +56,12 @@ final class UrlPoller implements LogSourceInput {
     private LogSourceStatus status = LogSourceStatus.RUNNING;
 
     UrlPoller(
-            LogSourceDefinition source, LogSourceAllowlist allowed, LogSourceNetwork network, LogSourceSink to, SourceHeapBudget memory, BooleanSupplier isStopped) {
+            LogSourceDefinition source,
+            LogSourceAllowlist allowed,
+            LogSourceNetwork network,
+            LogSourceSink to,
+            SourceHeapBudget memory,
+            BooleanSupplier isStopped) {
         this.source = source;
         this.url = URI.create(source.url());
         this.allowed = allowed;
@@ -211,7 +216,8 @@ final class UrlPoller implements LogSourceInput {
     }
 
     /** Null if the source is stopped meanwhile. */
-    private LogSourceNetwork.@Nullable Response await(CompletableFuture<LogSourceNetwork.Response> answer) throws IOException {
+    private LogSourceNetwork.@Nullable Response await(CompletableFuture<LogSourceNetwork.Response> answer)
+            throws IOException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS_MAX);
         try {
             while (System.nanoTime() - deadline < 0) {
@@ -227,7 +233,8 @@ final class UrlPoller implements LogSourceInput {
         } catch (ExecutionException failed) {
             Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
             // A failure of TLS names the fault of the certificate only in its cause.
-            throw new IOException(LogSourceStatus.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), failed);
+            throw new IOException(
+                    LogSourceStatus.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return null;

@@ -78,7 +78,9 @@ final class JsonLineWriter {
         int i = from;
         for (; i + Long.BYTES <= text.length; i += Long.BYTES) {
             long eight = SwarByteSearch.at(text, i);
-            if (SwarByteSearch.hasBelow(eight, ' ') || SwarByteSearch.has(eight, '"') || SwarByteSearch.has(eight, '\\')) {
+            if (SwarByteSearch.hasBelow(eight, ' ')
+                    || SwarByteSearch.has(eight, '"')
+                    || SwarByteSearch.has(eight, '\\')) {
                 break;
             }
         }

@@ -2,8 +2,8 @@ package io.synap.analysis.store;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.client.room.RoomEvent;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -42,8 +42,8 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
     /** A field of the event: the time of receipt in milliseconds, if that is not the time in its stream id. */
     public static final String RECEIVED = "received";
 
-    private static final Map<String, LogEntryLevel> LEVELS =
-            Stream.of(LogEntryLevel.values()).collect(Collectors.toUnmodifiableMap(LogEntryLevel::text, level -> level));
+    private static final Map<String, LogEntryLevel> LEVELS = Stream.of(LogEntryLevel.values())
+            .collect(Collectors.toUnmodifiableMap(LogEntryLevel::text, level -> level));
 
     /** The value of {@link #TIMES}. */
     public static String timesOf(List<LogRecord> records, long receivedMillis) {

@@ -127,7 +127,8 @@ public final class ProjectRooms {
             // id. The trim removes what such a worker has written since they were created.
             String start = "*";
             for (String room : List.of(input(), records(), state())) {
-                NewEvent<byte[]> mark = NewEvent.of(SnakeCaseJson.write(ProjectCheckpoint.NONE)).streamId(start);
+                NewEvent<byte[]> mark =
+                        NewEvent.of(SnakeCaseJson.write(ProjectCheckpoint.NONE)).streamId(start);
                 PublishedEvent published = rooms.publish(room, mark);
                 var _ = rooms.trim(room, new Trim.BeforeOffset(published.offset()));
                 // Not by the trim, which a reader from offset 0 would see as a gap.
@@ -284,7 +285,8 @@ public final class ProjectRooms {
             for (long offset : sourceOffsets()) {
                 if (tried.add(offset)) {
                     isMissing |= !unless(ErrorCode.EVENT_NOT_FOUND, () -> {
-                        LogSourceProgress found = SnakeCaseJson.read(rooms.get(state(), offset).value(), LogSourceProgress.class);
+                        LogSourceProgress found =
+                                SnakeCaseJson.read(rooms.get(state(), offset).value(), LogSourceProgress.class);
                         all.put(found.source(), found.withoutParsers());
                     });
                 }

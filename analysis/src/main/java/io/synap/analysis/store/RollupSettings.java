@@ -7,8 +7,10 @@ import java.time.Duration;
  *
  * @param grace how long after its start a request may be reported
  */
-public record RollupSettings(Duration grace, int endpointsMax, WindowRetention minutes, WindowRetention hours, WindowRetention days) {
-    public static final RollupSettings NONE = new RollupSettings(Duration.ZERO, 0, WindowRetention.NONE, WindowRetention.NONE, WindowRetention.NONE);
+public record RollupSettings(
+        Duration grace, int endpointsMax, WindowRetention minutes, WindowRetention hours, WindowRetention days) {
+    public static final RollupSettings NONE =
+            new RollupSettings(Duration.ZERO, 0, WindowRetention.NONE, WindowRetention.NONE, WindowRetention.NONE);
 
     /** How much a project keeps of one level. */
     public record WindowRetention(Duration age, long bytes) {

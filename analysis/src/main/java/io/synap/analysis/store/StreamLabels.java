@@ -1,7 +1,7 @@
 package io.synap.analysis.store;
 
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.RawLogLine;
 import java.util.Collections;
 import java.util.HashMap;
@@ -146,7 +146,8 @@ public record StreamLabels(SortedMap<String, String> labels, Map<String, String>
 
     private static String valueOf(ParsedLogEntry entry, String name) {
         return switch (name) {
-            case "level" -> entry.level() == LogEntryLevel.UNKNOWN ? "" : entry.level().text();
+            case "level" ->
+                entry.level() == LogEntryLevel.UNKNOWN ? "" : entry.level().text();
             case "logger" -> entry.logger();
             case "thread" -> entry.thread();
             case "trace_id" -> entry.traceId();

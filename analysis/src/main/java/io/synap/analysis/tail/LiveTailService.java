@@ -56,7 +56,8 @@ public final class LiveTailService implements AutoCloseable {
     }
 
     /** Opens a tail of whole records. */
-    public LiveTailSubscription open(String project, ObjectNode filters, TailCursor start, LiveTailSubscription.Listener listener) {
+    public LiveTailSubscription open(
+            String project, ObjectNode filters, TailCursor start, LiveTailSubscription.Listener listener) {
         return open(project, filters, start, () -> LiveTailSubscription.Form.RECORDS, listener);
     }
 
@@ -68,7 +69,11 @@ public final class LiveTailService implements AutoCloseable {
      * @throws SynapException INVALID_ARGUMENT, TOO_MANY_SUBSCRIPTIONS
      */
     public LiveTailSubscription open(
-            String project, ObjectNode filters, TailCursor start, Supplier<LiveTailSubscription.Form> form, LiveTailSubscription.Listener listener) {
+            String project,
+            ObjectNode filters,
+            TailCursor start,
+            Supplier<LiveTailSubscription.Form> form,
+            LiveTailSubscription.Listener listener) {
         var _ = LogRecordQuery.filter(filters);
         if (!places.tryAcquire()) {
             throw new SynapException(

@@ -3,8 +3,8 @@ package io.synap.analysis.tail;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.StorageErrorMapper;
 import io.synap.analysis.records.LogRecordQuery;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
@@ -89,7 +89,13 @@ public final class LiveTailSubscription {
     private boolean asked;
     private boolean closed;
 
-    LiveTailSubscription(LiveTailService tails, String project, ObjectNode filters, TailCursor start, Supplier<Form> forms, Listener listener) {
+    LiveTailSubscription(
+            LiveTailService tails,
+            String project,
+            ObjectNode filters,
+            TailCursor start,
+            Supplier<Form> forms,
+            Listener listener) {
         this.forms = forms;
         this.tails = tails;
         this.project = project;
@@ -123,7 +129,9 @@ public final class LiveTailSubscription {
     private void start() {
         query = new LogRecordQuery(tails.store(), project, filters);
         form = forms.get();
-        past = form.pastRecordsMax() == 0 ? null : new TailBackfill(tails.store().rooms(project), query, form, position);
+        past = form.pastRecordsMax() == 0
+                ? null
+                : new TailBackfill(tails.store().rooms(project), query, form, position);
         checks = tails.repeat(CHECK_PAUSE, () -> run(this::check));
         follow();
     }
@@ -253,7 +261,8 @@ public final class LiveTailSubscription {
         listener.ended(
                 switch (failure) {
                     case SynapException known -> known;
-                    case SynapClientException gone when gone.is(ErrorCode.ROOM_NOT_FOUND) -> LiveTailService.notFound(project);
+                    case SynapClientException gone
+                    when gone.is(ErrorCode.ROOM_NOT_FOUND) -> LiveTailService.notFound(project);
                     case SynapClientException lost
                     when lost.is(ClientFault.CLIENT_CLOSED) -> new SynapException(ErrorCode.SHUTTING_DOWN);
                     case SynapClientException refused -> StorageErrorMapper.of(refused);

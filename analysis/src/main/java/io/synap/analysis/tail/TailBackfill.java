@@ -86,7 +86,8 @@ final class TailBackfill {
 
     /** Adds the gap if it is. */
     private boolean isOver(boolean isFull) {
-        boolean isOver = bytes > (isFull ? LiveTailService.SLICE_BYTES_MIN : BYTES_MAX) || System.nanoTime() - deadline > 0;
+        boolean isOver =
+                bytes > (isFull ? LiveTailService.SLICE_BYTES_MIN : BYTES_MAX) || System.nanoTime() - deadline > 0;
         if (isOver) {
             updates.add(new LiveTailSubscription.Update(start, null));
         }

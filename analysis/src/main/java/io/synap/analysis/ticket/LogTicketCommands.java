@@ -3,19 +3,19 @@ package io.synap.analysis.ticket;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.anomaly.FullScanRunner;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.context.AnalysisPromptContext;
 import io.synap.analysis.context.ConsoleLinks;
-import io.synap.analysis.portion.TokenBudget;
-import io.synap.analysis.portion.DetailTier;
 import io.synap.analysis.redaction.TextRedactor;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.tokenbudget.DetailTier;
+import io.synap.analysis.tokenbudget.TokenBudget;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
@@ -53,10 +53,10 @@ public final class LogTicketCommands {
                     + " patterns?:array")
             .answers(SHOWN + " created:boolean")
             .status(201);
-    private static final LogCommand LIST = Ticket.FIELDS.declare(
-            LogCommand.of("logs.list_tickets", ProjectPermission.READ, "Lists the tickets of a project, the newest first.")
-                    .at("GET", ALL)
-                    .takes("project:string row_cursors?:boolean"));
+    private static final LogCommand LIST = Ticket.FIELDS.declare(LogCommand.of(
+                    "logs.list_tickets", ProjectPermission.READ, "Lists the tickets of a project, the newest first.")
+            .at("GET", ALL)
+            .takes("project:string row_cursors?:boolean"));
     private static final LogCommand GET = LogCommand.of(
                     "logs.get_ticket", ProjectPermission.READ, "Shows a ticket with its evidence.")
             .at("GET", ONE)
@@ -67,7 +67,8 @@ public final class LogTicketCommands {
             .at("PATCH", ONE)
             .takes("project:string id:string status?:string severity?:string")
             .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of("logs.delete_ticket", ProjectPermission.CONFIGURE, "Deletes a ticket.")
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_ticket", ProjectPermission.CONFIGURE, "Deletes a ticket.")
             .at("DELETE", ONE)
             .takes("project:string id:string")
             .answers("id:string deleted:boolean");
@@ -97,7 +98,8 @@ public final class LogTicketCommands {
         // Before the evidence is read, so that a repetition also succeeds if the analysis has been deleted.
         Optional<ObjectNode> earlier = earlier(request, ticket);
         if (earlier.isEmpty()) {
-            ObjectNode json = SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(ticket).set("evidence", evidence(request, ticket));
+            ObjectNode json =
+                    SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(ticket).set("evidence", evidence(request, ticket));
             synchronized (this) {
                 earlier = earlier(request, ticket);
                 if (earlier.isEmpty()) {
@@ -113,7 +115,8 @@ public final class LogTicketCommands {
     private Ticket requested(LogCommandRequest request) {
         String title = request.text("title").strip();
         if (title.isEmpty() || title.length() > TITLE_CHARS_MAX || title.chars().anyMatch(Character::isISOControl)) {
-            throw LogCommandRequest.invalid("title has 1 to " + TITLE_CHARS_MAX + " characters, and no control characters");
+            throw LogCommandRequest.invalid(
+                    "title has 1 to " + TITLE_CHARS_MAX + " characters, and no control characters");
         }
         String description = request.text("description", "");
         if (description.length() > DESCRIPTION_CHARS_MAX) {
@@ -167,8 +170,9 @@ public final class LogTicketCommands {
                 ? AnalysisPromptContext.ofPresent(store, request.project())
                 : AnalysisPromptContext.of(store, request.project(), ticket.analysis());
         TextRedactor redaction = TextRedactor.of(store);
-        ObjectNode linked =
-                SnakeCaseJson.MAPPER.createObjectNode().set("linked_patterns", context.patterns(ticket.patterns(), redaction));
+        ObjectNode linked = SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .set("linked_patterns", context.patterns(ticket.patterns(), redaction));
         // The budget has capacity for all patterns; the tier cuts their texts.
         ObjectNode evidence = TokenBudget.of(linked, DetailTier.STANDARD, DetailTier.FULL.tokensMax(), "", null)
                 .json()
@@ -216,8 +220,10 @@ public final class LogTicketCommands {
 
     private synchronized LogCommandReply delete(LogCommandRequest request) {
         durable().remove(store.rooms(request.project()).tickets(), get(request).offset());
-        return LogCommandReply.of(
-                SnakeCaseJson.MAPPER.createObjectNode().put("id", request.text("id")).put("deleted", true));
+        return LogCommandReply.of(SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", request.text("id"))
+                .put("deleted", true));
     }
 
     private BlockingRooms<byte[]> durable() {
@@ -228,7 +234,8 @@ public final class LogTicketCommands {
         durable()
                 .publish(
                         rooms.tickets(),
-                        NewEvent.of(SnakeCaseJson.write(ticket)).key(ticket.path("id").asText()));
+                        NewEvent.of(SnakeCaseJson.write(ticket))
+                                .key(ticket.path("id").asText()));
     }
 
     /** A ticket that changes during the reading can appear again later, and then that form counts. */

@@ -1,17 +1,17 @@
 package io.synap.analysis.trace;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.index.LogIndex;
-import io.synap.analysis.job.JobService;
 import io.synap.analysis.job.JobRun;
+import io.synap.analysis.job.JobService;
 import io.synap.analysis.replay.RequestSnapshotStore;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayDeque;
@@ -66,7 +66,8 @@ public final class TraceCommands {
     private LogCommandReply get(LogCommandRequest request) {
         String id = request.text("correlation_id");
         if (id.isEmpty() || id.length() > TraceNode.TEXT_CHARS_MAX) {
-            throw LogCommandRequest.invalid("correlation_id must have 1 to " + TraceNode.TEXT_CHARS_MAX + " characters");
+            throw LogCommandRequest.invalid(
+                    "correlation_id must have 1 to " + TraceNode.TEXT_CHARS_MAX + " characters");
         }
         TraceSearchState chain = new TraceSearchState(request, projects(request));
         try {
@@ -126,14 +127,17 @@ public final class TraceCommands {
 
     private void search(TraceSearchState chain, Set<String> ids) {
         chain.run(
-                TraceNode.Kind.REQUEST, chain.projects.stream().map(project -> new TraceRequestScan(store, chain, project, ids)));
+                TraceNode.Kind.REQUEST,
+                chain.projects.stream().map(project -> new TraceRequestScan(store, chain, project, ids)));
         chain.run(TraceNode.Kind.EVENT, ids.stream().map(id -> new TraceEventScan(store.client(), chain, id)));
         ids.forEach(id -> jobs.correlated(id, chain.caller).forEach(run -> chain.add(node(run))));
         Deque<TraceSearchState.Scan> queues = new ArrayDeque<>();
         queues.add(new TraceQueueScan(store.client(), chain, ids, queues));
         chain.run(TraceNode.Kind.MESSAGE, queues);
         Map<String, Set<String>> values = TraceLogScan.valuesOf(chain, ids);
-        chain.run(TraceNode.Kind.LOG, chain.projects.stream().map(project -> new TraceLogScan(index, chain, project, values)));
+        chain.run(
+                TraceNode.Kind.LOG,
+                chain.projects.stream().map(project -> new TraceLogScan(index, chain, project, values)));
     }
 
     private static TraceNode node(JobRun run) {

@@ -58,7 +58,8 @@ final class TraceEventScan implements TraceSearchState.Scan {
         String own = text(event, "id");
         String type = text(event, "event");
         Map<String, Value> metadata = object(event, "metadata");
-        TraceNode node = new TraceNode(TraceNode.Kind.EVENT, own, own, number(event, "timestamp"), type.isEmpty() ? own : type)
+        TraceNode node = new TraceNode(
+                        TraceNode.Kind.EVENT, own, own, number(event, "timestamp"), type.isEmpty() ? own : type)
                 .correlation(id)
                 .cause(text(metadata, "causation_id"))
                 .within(text(object(event, "headers"), "traceparent"))

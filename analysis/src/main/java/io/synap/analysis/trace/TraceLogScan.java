@@ -1,11 +1,11 @@
 package io.synap.analysis.trace;
 
 import io.synap.analysis.command.ListQuerySchema;
-import io.synap.analysis.index.SearchCriteria;
-import io.synap.analysis.index.LogIndex;
 import io.synap.analysis.index.IndexSearch;
-import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.index.LogIndex;
+import io.synap.analysis.index.SearchCriteria;
 import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.records.LogRecordQuery.Found;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -69,8 +69,14 @@ final class TraceLogScan implements TraceSearchState.Scan {
     private TraceNode node(Found record) {
         ParsedLogEntry entry = record.entry();
         TraceNode node = new TraceNode(
-                        TraceNode.Kind.LOG, project + " " + record.id(), record.id(), record.timeMillis(), entry.message())
-                .status(entry.level().text(), entry.level() == LogEntryLevel.ERROR || entry.level() == LogEntryLevel.FATAL)
+                        TraceNode.Kind.LOG,
+                        project + " " + record.id(),
+                        record.id(),
+                        record.timeMillis(),
+                        entry.message())
+                .status(
+                        entry.level().text(),
+                        entry.level() == LogEntryLevel.ERROR || entry.level() == LogEntryLevel.FATAL)
                 .text("project", project)
                 .text("source", record.source())
                 .text("span_id", entry.spanId())

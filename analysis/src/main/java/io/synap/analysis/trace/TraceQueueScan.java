@@ -80,7 +80,11 @@ final class TraceQueueScan implements TraceSearchState.Scan {
         private TraceNode node(StoredMessage message) {
             String id = queue + ":" + message.messageId();
             TraceNode node = new TraceNode(
-                            TraceNode.Kind.MESSAGE, id, id, message.publishedAt().toEpochMilli(), queue)
+                            TraceNode.Kind.MESSAGE,
+                            id,
+                            id,
+                            message.publishedAt().toEpochMilli(),
+                            queue)
                     .status(message.state().name().toLowerCase(Locale.ROOT), dead)
                     .text("message_id", Long.toString(message.messageId()))
                     .text("error", message.lastError().orElse(""))

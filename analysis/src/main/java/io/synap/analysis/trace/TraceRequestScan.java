@@ -2,9 +2,9 @@ package io.synap.analysis.trace;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.replay.RequestSnapshotStore;
+import io.synap.analysis.request.HttpRequestRecord;
 import io.synap.analysis.request.RequestBatchDecoder;
 import io.synap.analysis.request.RequestBatchEncoder;
-import io.synap.analysis.request.HttpRequestRecord;
 import io.synap.analysis.request.RequestRecordStore;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.client.room.From;

@@ -23,7 +23,8 @@ final class TraceTreeBuilder {
     TraceTreeBuilder(TraceSearchState chain) {
         this.chain = chain;
         ordered = chain.nodes().stream()
-                .sorted(Comparator.<TraceNode>comparingLong(node -> node.timeMillis).thenComparing(node -> node.kind))
+                .sorted(Comparator.<TraceNode>comparingLong(node -> node.timeMillis)
+                        .thenComparing(node -> node.kind))
                 .toList();
         Map<String, List<TraceNode>> named = new HashMap<>();
         ordered.forEach(node -> node.names.forEach(

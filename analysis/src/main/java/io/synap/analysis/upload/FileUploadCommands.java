@@ -3,18 +3,18 @@ package io.synap.analysis.upload;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.StorageErrorMapper;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.WorkerControlEvent;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.command.StorageErrorMapper;
 import io.synap.analysis.store.LogProjectStore;
-import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.store.LogSourceProgress;
+import io.synap.analysis.store.MetadataStore;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.WorkerControlEvent;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -67,8 +67,8 @@ public final class FileUploadCommands {
             .answers(SHOWN + " others?:array")
             .reading(LogCommand.Body.STREAM)
             .status(201);
-    private static final LogCommand LIST =
-            UploadedFileView.FIELDS.declare(LogCommand.of("logs.list_files", ProjectPermission.READ, "Lists the files of a project.")
+    private static final LogCommand LIST = UploadedFileView.FIELDS.declare(
+            LogCommand.of("logs.list_files", ProjectPermission.READ, "Lists the files of a project.")
                     .at("GET", FILES)
                     .takes("project:string deleted?:boolean"));
     private static final LogCommand GET = LogCommand.of(
@@ -95,8 +95,8 @@ public final class FileUploadCommands {
     public FileUploadCommands(LogProjectStore store, BooleanSupplier isPrimary) {
         this.store = store;
         this.catalogue = store.catalogue();
-        this.scanner =
-                new MalwareScanner(store.settings().scanCommand(), store.settings().scanIcap(), SCAN_TIME_MAX);
+        this.scanner = new MalwareScanner(
+                store.settings().scanCommand(), store.settings().scanIcap(), SCAN_TIME_MAX);
         this.isPrimary = isPrimary;
     }
 
@@ -140,8 +140,8 @@ public final class FileUploadCommands {
     }
 
     /** @param uploads gets each one that begins */
-    private List<UploadedFileMetadata> receiveAll(LogCommandRequest request, boolean isForm, long bytesMax, List<LogFileUpload> uploads)
-            throws IOException {
+    private List<UploadedFileMetadata> receiveAll(
+            LogCommandRequest request, boolean isForm, long bytesMax, List<LogFileUpload> uploads) throws IOException {
         List<UploadedFileMetadata> files = new ArrayList<>();
         try (InputStream body = decoded(request, bytesMax)) {
             if (!isForm) {
@@ -192,7 +192,8 @@ public final class FileUploadCommands {
         };
     }
 
-    private UploadedFileMetadata receive(LogCommandRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads) {
+    private UploadedFileMetadata receive(
+            LogCommandRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads) {
         LogFileUpload upload = begin(request.project(), name(request.text("name", nameInForm)), content);
         uploads.add(upload);
         try {
@@ -214,15 +215,16 @@ public final class FileUploadCommands {
     private static String name(String sent) {
         String name = sent.substring(Math.max(sent.lastIndexOf('/'), sent.lastIndexOf('\\')) + 1);
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw LogCommandRequest.invalid("the name of a file has at most " + NAME_CHARS_MAX + " printable characters");
+            throw LogCommandRequest.invalid(
+                    "the name of a file has at most " + NAME_CHARS_MAX + " printable characters");
         }
         return name.isEmpty() ? "upload.log" : name;
     }
 
     private LogFileUpload begin(String project, String name, InputStream content) {
         String id = "file-" + HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits());
-        UploadedFileMetadata file =
-                new UploadedFileMetadata(project, id, name, 0, 0, -1, "", store.clock().millis(), 0, 0);
+        UploadedFileMetadata file = new UploadedFileMetadata(
+                project, id, name, 0, 0, -1, "", store.clock().millis(), 0, 0);
         return catalogue.exclusively(() -> {
             LogFileUpload upload = new LogFileUpload(store, file, content);
             if (catalogue.list(UploadedFileMetadata.KIND, project).size() >= FILES_MAX) {
@@ -260,7 +262,8 @@ public final class FileUploadCommands {
         UploadedFileMetadata started = upload.file();
         return catalogue.exclusively(() -> {
             running.remove(started.id());
-            Optional<UploadedFileMetadata> stored = catalogue.find(UploadedFileMetadata.KIND, started.project(), started.id());
+            Optional<UploadedFileMetadata> stored =
+                    catalogue.find(UploadedFileMetadata.KIND, started.project(), started.id());
             UploadedFileMetadata ended = stored.orElse(started)
                     .ended(
                             upload.bytes(),
@@ -299,7 +302,10 @@ public final class FileUploadCommands {
         boolean deleted = request.flag("deleted");
         return UploadedFileView.FIELDS.answer(
                 request,
-                shown(store.rooms(request.project()), () -> catalogue.list(UploadedFileMetadata.KIND, request.project())).stream()
+                shown(
+                                store.rooms(request.project()),
+                                () -> catalogue.list(UploadedFileMetadata.KIND, request.project()))
+                        .stream()
                         .filter(each -> (each.file().deletedMillis() != 0) == deleted),
                 UploadedFileView::json);
     }

@@ -37,7 +37,8 @@ final class LimitedInputStream extends InputStream {
     /** Decompresses a stream, and also limits how far it expands. */
     static LimitedInputStream gunzip(InputStream in, long bytesMax) throws IOException {
         LimitedInputStream compressed = new LimitedInputStream(in, bytesMax);
-        return new LimitedInputStream(new GZIPInputStream(compressed, LogLineReader.LINE_BYTES_MAX), compressed, bytesMax);
+        return new LimitedInputStream(
+                new GZIPInputStream(compressed, LogLineReader.LINE_BYTES_MAX), compressed, bytesMax);
     }
 
     static SynapException tooLarge() {

@@ -25,7 +25,8 @@ public record UploadedFileMetadata(
         long createdMillis,
         long endedMillis,
         long deletedMillis) {
-    public static final MetadataStore.Kind<UploadedFileMetadata> KIND = new MetadataStore.Kind<>("file", UploadedFileMetadata.class);
+    public static final MetadataStore.Kind<UploadedFileMetadata> KIND =
+            new MetadataStore.Kind<>("file", UploadedFileMetadata.class);
 
     /** The files of a project that are deleted softly, and whose records are therefore hidden. */
     public static Set<String> deletedIds(MetadataStore catalogue, String project) {
@@ -36,10 +37,12 @@ public record UploadedFileMetadata(
     }
 
     UploadedFileMetadata ended(long allBytes, long allLines, long offset, String why, long millis) {
-        return new UploadedFileMetadata(project, id, name, allBytes, allLines, offset, why, createdMillis, millis, deletedMillis);
+        return new UploadedFileMetadata(
+                project, id, name, allBytes, allLines, offset, why, createdMillis, millis, deletedMillis);
     }
 
     UploadedFileMetadata deleted(long millis) {
-        return new UploadedFileMetadata(project, id, name, bytes, lines, lastOffset, error, createdMillis, endedMillis, millis);
+        return new UploadedFileMetadata(
+                project, id, name, bytes, lines, lastOffset, error, createdMillis, endedMillis, millis);
     }
 }

@@ -2,8 +2,8 @@ package io.synap.analysis.upload;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.ListQuerySchema;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogSourceProgress;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,11 @@ record UploadedFileView(UploadedFileMetadata file, String status, LogSourceProgr
      * @param committed the first offset of the input that is not processed
      */
     static UploadedFileView of(
-            UploadedFileMetadata file, @Nullable LogFileUpload upload, boolean isPrimary, long committed, LogSourceProgress state) {
+            UploadedFileMetadata file,
+            @Nullable LogFileUpload upload,
+            boolean isPrimary,
+            long committed,
+            LogSourceProgress state) {
         if (file.endedMillis() != 0) {
             String status = committed > file.lastOffset() ? COMPLETED : PROCESSING;
             return new UploadedFileView(file, file.error().isEmpty() ? status : FAILED, state);

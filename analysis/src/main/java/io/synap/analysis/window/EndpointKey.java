@@ -13,7 +13,8 @@ import java.util.function.Predicate;
  */
 public record EndpointKey(String project, String service, String method, String route) {
     /** The filters on series. */
-    static final ListQuerySchema<EndpointKey> FIELDS = fields(ListQuerySchema.of("project", EndpointKey::project), Function.identity());
+    static final ListQuerySchema<EndpointKey> FIELDS =
+            fields(ListQuerySchema.of("project", EndpointKey::project), Function.identity());
 
     /** The series for the endpoints beyond a limit. No request has it, because each has a method. */
     static EndpointKey overflow(String project) {

@@ -13,11 +13,14 @@ public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey e
     /** The fields of a row that covers the whole range of its list. */
     static final ListQuerySchema<EndpointMetricsRow> OF_RANGE = RequestStatistics.fields(
                     EndpointKey.fields(
-                            ListQuerySchema.<EndpointMetricsRow>of("id", row -> row.startMillis + " " + row.endpoint.id()), EndpointMetricsRow::endpoint),
+                            ListQuerySchema.<EndpointMetricsRow>of(
+                                    "id", row -> row.startMillis + " " + row.endpoint.id()),
+                            EndpointMetricsRow::endpoint),
                     EndpointMetricsRow::figures)
             .orderedBy("trafficCount", true);
 
-    static final ListQuerySchema<EndpointMetricsRow> OF_WINDOW = OF_RANGE.time("windowStart", EndpointMetricsRow::startMillis)
+    static final ListQuerySchema<EndpointMetricsRow> OF_WINDOW = OF_RANGE.time(
+                    "windowStart", EndpointMetricsRow::startMillis)
             .time("windowEnd", EndpointMetricsRow::endMillis)
             .orderedBy("windowStart", true);
 

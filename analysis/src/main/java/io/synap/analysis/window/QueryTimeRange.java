@@ -28,7 +28,8 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
         if (from >= to) {
             throw LogCommandRequest.invalid("startDate must be before endDate, which is the present by default");
         }
-        return new QueryTimeRange(RollupResolution.MINUTE.floor(from), RollupResolution.MINUTE.ceiling(to), RollupResolution.MINUTE);
+        return new QueryTimeRange(
+                RollupResolution.MINUTE.floor(from), RollupResolution.MINUTE.ceiling(to), RollupResolution.MINUTE);
     }
 
     /** All time, unless the request has bounds. */

@@ -2,14 +2,14 @@ package io.synap.analysis.window;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -30,10 +30,10 @@ public final class RequestMetricCommands {
 
     private record Status(String project, long folded, long late, long future, long lostBatches, long lagMs) {}
 
-    private static final ListQuerySchema<Map.Entry<String, Long>> COUNTRY_FIELDS = ListQuerySchema.<Map.Entry<String, Long>>of(
-                    "country", Map.Entry::getKey)
-            .integer("trafficCount", Map.Entry::getValue)
-            .orderedBy("trafficCount", true);
+    private static final ListQuerySchema<Map.Entry<String, Long>> COUNTRY_FIELDS =
+            ListQuerySchema.<Map.Entry<String, Long>>of("country", Map.Entry::getKey)
+                    .integer("trafficCount", Map.Entry::getValue)
+                    .orderedBy("trafficCount", true);
 
     private static final ListQuerySchema<Status> STATUS_FIELDS = ListQuerySchema.of("project", Status::project)
             .integer("folded", Status::folded)
@@ -44,29 +44,39 @@ public final class RequestMetricCommands {
             .searching("project");
 
     /** Its threads also serve the streams of windows. */
-    public static final LogCommand LIST = EndpointMetricsRow.OF_WINDOW.declare(
-            LogCommand.of("monitor.list_metrics", ProjectPermission.READ, "Lists the windows of each endpoint, the newest first.")
-                    .at("GET", METRICS)
-                    .takes(QueryTimeRange.ARGUMENTS + " windowSize?:any"));
+    public static final LogCommand LIST = EndpointMetricsRow.OF_WINDOW.declare(LogCommand.of(
+                    "monitor.list_metrics",
+                    ProjectPermission.READ,
+                    "Lists the windows of each endpoint, the newest first.")
+            .at("GET", METRICS)
+            .takes(QueryTimeRange.ARGUMENTS + " windowSize?:any"));
 
     private static final LogCommand AGGREGATE = EndpointKey.FIELDS.declareFilters(LogCommand.of(
-                    "monitor.get_aggregate", ProjectPermission.READ, "Adds up the requests of a range, as a series and in total.")
+                    "monitor.get_aggregate",
+                    ProjectPermission.READ,
+                    "Adds up the requests of a range, as a series and in total.")
             .at("GET", METRICS + "/aggregate")
             .takes(QueryTimeRange.ARGUMENTS + " windowSize?:any")
             .answers("data:array total:object error:any metadata:object"));
 
-    private static final LogCommand ENDPOINTS = EndpointMetricsRow.OF_RANGE.declare(
-            LogCommand.of("monitor.list_endpoints", ProjectPermission.READ, "Lists the endpoints of a range, the busiest first.")
-                    .at("GET", "/api/v1/monitor/endpoints")
-                    .takes(QueryTimeRange.ARGUMENTS));
+    private static final LogCommand ENDPOINTS = EndpointMetricsRow.OF_RANGE.declare(LogCommand.of(
+                    "monitor.list_endpoints",
+                    ProjectPermission.READ,
+                    "Lists the endpoints of a range, the busiest first.")
+            .at("GET", "/api/v1/monitor/endpoints")
+            .takes(QueryTimeRange.ARGUMENTS));
 
-    private static final LogCommand COUNTRIES = COUNTRY_FIELDS.declare(
-            LogCommand.of("monitor.list_countries", ProjectPermission.READ, "Lists the countries of a range, the busiest first.")
-                    .at("GET", "/api/v1/monitor/countries")
-                    .takes(QueryTimeRange.ARGUMENTS + " service?:any method?:any endpoint?:any"));
+    private static final LogCommand COUNTRIES = COUNTRY_FIELDS.declare(LogCommand.of(
+                    "monitor.list_countries",
+                    ProjectPermission.READ,
+                    "Lists the countries of a range, the busiest first.")
+            .at("GET", "/api/v1/monitor/countries")
+            .takes(QueryTimeRange.ARGUMENTS + " service?:any method?:any endpoint?:any"));
 
     private static final LogCommand STATUS = STATUS_FIELDS.declare(LogCommand.of(
-                    "monitor.list_status", ProjectPermission.READ, "Lists how many records of each project are in its windows.")
+                    "monitor.list_status",
+                    ProjectPermission.READ,
+                    "Lists how many records of each project are in its windows.")
             .at("GET", METRICS + "/status")
             .takes("project?:string"));
 
@@ -104,7 +114,8 @@ public final class RequestMetricCommands {
         long size = Math.max(RollupResolution.MINUTE.millis, QueryTimeRange.size(request));
         RollupResolution level = RollupResolution.dividing(size);
         if (size != level.millis) {
-            throw LogCommandRequest.invalid("the windowSize of a list is 1m, 1h or 1d; " + METRICS + "/aggregate takes others");
+            throw LogCommandRequest.invalid(
+                    "the windowSize of a list is 1m, 1h or 1d; " + METRICS + "/aggregate takes others");
         }
         QueryTimeRange range = QueryTimeRange.ofList(request);
         RollupQuery reading = reading(request);
@@ -122,7 +133,8 @@ public final class RequestMetricCommands {
     private LogCommandReply aggregate(LogCommandRequest request) {
         RollupQuery reading = new RollupQuery(store, projects(request), EndpointKey.filter(request.arguments()));
         long given = QueryTimeRange.size(request);
-        QueryTimeRange range = range(request).widened(reading, given == 0 ? RollupResolution.DAY : RollupResolution.dividing(given));
+        QueryTimeRange range =
+                range(request).widened(reading, given == 0 ? RollupResolution.DAY : RollupResolution.dividing(given));
         long size = given == 0 ? defaultSize(range) : given;
         long first = range.fromMillis() / size;
         long end = Math.ceilDiv(range.toMillis(), size);
@@ -144,7 +156,8 @@ public final class RequestMetricCommands {
                     Math.max(point * size, range.fromMillis()), Math.min((point + 1) * size, range.toMillis()));
             data.add(totals.statistics().writeTo(window.put("endpoint", endpoint)));
         }
-        ObjectNode whole = EndpointMetricsRow.range(range.fromMillis(), range.toMillis()).put("endpoint", endpoint);
+        ObjectNode whole =
+                EndpointMetricsRow.range(range.fromMillis(), range.toMillis()).put("endpoint", endpoint);
         json.set("total", total.statistics().writeTo(whole));
         range.writeTo(json.putNull("error").putObject("metadata"), range.fromMillis() < reading.keptFromMillis(level))
                 .put("windowSize", size / 1000)
@@ -187,7 +200,8 @@ public final class RequestMetricCommands {
         RollupQuery reading = reading(request);
         QueryTimeRange range = range(request).widened(reading, RollupResolution.DAY);
         RequestAggregate all = new RequestAggregate();
-        reading.read(range.fromMillis(), range.toMillis(), RollupResolution.DAY, (_, series) -> all.add(series.totals()));
+        reading.read(
+                range.fromMillis(), range.toMillis(), RollupResolution.DAY, (_, series) -> all.add(series.totals()));
         // The filters on endpoints are applied already.
         ObjectNode own = request.arguments().objectNode();
         request.arguments().forEachEntry((name, value) -> {
@@ -206,7 +220,9 @@ public final class RequestMetricCommands {
     }
 
     private static LogCommandReply described(LogCommandReply list, QueryTimeRange range, RollupQuery reading) {
-        range.writeTo(metadata(list), reading.isPartial() || range.fromMillis() < reading.keptFromMillis(RollupResolution.DAY));
+        range.writeTo(
+                metadata(list),
+                reading.isPartial() || range.fromMillis() < reading.keptFromMillis(RollupResolution.DAY));
         return list;
     }
 
@@ -216,7 +232,8 @@ public final class RequestMetricCommands {
 
     private LogCommandReply status(LogCommandRequest request) {
         Stream<Status> all = projects(request).stream().map(project -> {
-            RollupCheckpoint.Counts counts = new RollupStore(store, project).progress().counts();
+            RollupCheckpoint.Counts counts =
+                    new RollupStore(store, project).progress().counts();
             return new Status(
                     project,
                     counts.folded(),

@@ -78,7 +78,11 @@ public final class RequestMetricFeed {
             Part part = round.remove();
             WindowInterval span = part.span();
             RollupStore rooms = new RollupStore(store, part.project());
-            rooms.windows(rooms.snapshot(open -> open.span().equals(span)), RollupResolution.MINUTE, span.startMs(), span.endMs())
+            rooms.windows(
+                            rooms.snapshot(open -> open.span().equals(span)),
+                            RollupResolution.MINUTE,
+                            span.startMs(),
+                            span.endMs())
                     .flatMap(window -> window.series().stream())
                     .filter(each -> each.commit() > part.afterCommit() && filter.test(each.endpoint()))
                     .map(each -> Map.entry(each.endpoint().id(), each))
@@ -98,7 +102,8 @@ public final class RequestMetricFeed {
     private void plan(LogProjectStore store) {
         List<String> projects = limited(RollupQuery.projects(store, arguments, mayRead));
         seen.keySet().retainAll(Set.copyOf(projects));
-        long first = hasStarted ? 0 : RollupResolution.MINUTE.floor(store.clock().millis());
+        long first =
+                hasStarted ? 0 : RollupResolution.MINUTE.floor(store.clock().millis());
         hasStarted = true;
         RollupStore.openRooms(store, projects).forEach((project, room) -> {
             Seen known = seen.get(project);

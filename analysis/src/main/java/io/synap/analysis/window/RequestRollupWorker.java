@@ -1,8 +1,8 @@
 package io.synap.analysis.window;
 
 import io.synap.analysis.request.RequestRecordStore;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.client.live.Listening;
 import io.synap.client.live.Live;
 import io.synap.client.pubsub.PubSubItem;

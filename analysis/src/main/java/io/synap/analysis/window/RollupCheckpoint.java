@@ -12,7 +12,8 @@ import java.util.List;
  * @param sealedMs windows that end until this time are in the rooms of their levels, and in the next level
  * @param open the other windows. An hour has only its sealed minutes, and a day only its sealed hours
  */
-record RollupCheckpoint(long commit, long epoch, long offset, long closedMs, long sealedMs, List<Open> open, Counts counts) {
+record RollupCheckpoint(
+        long commit, long epoch, long offset, long closedMs, long sealedMs, List<Open> open, Counts counts) {
     static final RollupCheckpoint NONE = new RollupCheckpoint(0, 0, 0, 0, 0, List.of(), new Counts(0, 0, 0, 0));
 
     /**

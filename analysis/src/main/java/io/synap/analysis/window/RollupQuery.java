@@ -3,8 +3,8 @@ package io.synap.analysis.window;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.records.LogRecordQuery;
 import io.synap.analysis.request.RequestRecordStore;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogProjectStore;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.From;
 import io.synap.protocol.error.ErrorCode;
@@ -101,7 +101,8 @@ public final class RollupQuery {
      * The metrics of each group, from one whole minute to another. Groups beyond the limit count together in
      * {@code rest}.
      */
-    public <G> Map<G, RequestStatistics> statistics(long fromMillis, long toMillis, Function<EndpointKey, G> group, G rest) {
+    public <G> Map<G, RequestStatistics> statistics(
+            long fromMillis, long toMillis, Function<EndpointKey, G> group, G rest) {
         Map<G, RequestStatistics> all = new LinkedHashMap<>();
         sums(fromMillis, toMillis, RollupResolution.DAY, (_, endpoint) -> group.apply(endpoint), _ -> rest)
                 .forEach((key, totals) -> all.put(key, totals.statistics()));
@@ -133,7 +134,11 @@ public final class RollupQuery {
     }
 
     /** Emits the series of a range, from the coarsest windows that fit into it. */
-    void read(long fromMillis, long toMillis, RollupResolution coarsest, BiConsumer<WindowInterval, RollupWindow.Series> taker) {
+    void read(
+            long fromMillis,
+            long toMillis,
+            RollupResolution coarsest,
+            BiConsumer<WindowInterval, RollupWindow.Series> taker) {
         for (String project : projects) {
             RollupStore rooms = new RollupStore(store, project);
             cover(rooms, snapshot(rooms, fromMillis, toMillis), coarsest, fromMillis, toMillis)
@@ -173,7 +178,8 @@ public final class RollupQuery {
     }
 
     /** The newest rows that are wanted. The projects share {@code rowsMax} equally. */
-    List<EndpointMetricsRow> rows(RollupResolution level, long fromMillis, long toMillis, Predicate<EndpointMetricsRow> wanted, int rowsMax) {
+    List<EndpointMetricsRow> rows(
+            RollupResolution level, long fromMillis, long toMillis, Predicate<EndpointMetricsRow> wanted, int rowsMax) {
         List<EndpointMetricsRow> rows = new ArrayList<>();
         for (int i = 0; i < projects.size(); i++) {
             RollupStore rooms = new RollupStore(store, projects.get(i));

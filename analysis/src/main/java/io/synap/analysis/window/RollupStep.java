@@ -1,7 +1,7 @@
 package io.synap.analysis.window;
 
-import io.synap.analysis.request.RequestBatchDecoder;
 import io.synap.analysis.request.HttpRequestRecord;
+import io.synap.analysis.request.RequestBatchDecoder;
 import io.synap.analysis.request.RequestRecordStore;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
@@ -128,7 +128,8 @@ final class RollupStep {
 
     private RollupWindow change(WindowInterval span) {
         RollupCheckpoint.Open stored = unchanged.remove(span);
-        return changed.computeIfAbsent(span, _ -> stored == null ? new RollupWindow(project, span) : rooms.read(stored));
+        return changed.computeIfAbsent(
+                span, _ -> stored == null ? new RollupWindow(project, span) : rooms.read(stored));
     }
 
     private void limit(RollupWindow window) {
@@ -233,7 +234,8 @@ final class RollupStep {
         for (WindowInterval span : changed.keySet()) {
             open.add(new RollupCheckpoint.Open(span, stamp(), -distance--));
         }
-        RollupCheckpoint.Counts counts = before.counts().plus(new RollupCheckpoint.Counts(folded, late, future, lostBatches));
+        RollupCheckpoint.Counts counts =
+                before.counts().plus(new RollupCheckpoint.Counts(folded, late, future, lostBatches));
         rooms.commit(
                 before,
                 changed.values(),

@@ -1,9 +1,9 @@
 package io.synap.analysis.window;
 
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.store.RollupSettings;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.BlockingRooms;
@@ -155,8 +155,10 @@ final class RollupStore {
             }
         }
         // For those that a crash has left.
-        long first =
-                after.open().stream().mapToLong(RollupCheckpoint.Open::offset).min().orElse(offset);
+        long first = after.open().stream()
+                .mapToLong(RollupCheckpoint.Open::offset)
+                .min()
+                .orElse(offset);
         var _ = rooms.trim(openRoom, new Trim.BeforeOffset(first));
     }
 
@@ -176,7 +178,8 @@ final class RollupStore {
     }
 
     private RoomSettings retention(RollupResolution level) {
-        RollupSettings.WindowRetention kept = level.kept(store.settings().monitor().windows());
+        RollupSettings.WindowRetention kept =
+                level.kept(store.settings().monitor().windows());
         return RoomSettings.unchanged().keepFor(kept.age()).keepBytes(kept.bytes());
     }
 

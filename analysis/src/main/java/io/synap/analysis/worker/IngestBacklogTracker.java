@@ -1,7 +1,7 @@
 package io.synap.analysis.worker;
 
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.pattern.PatternRegistry;
-import io.synap.analysis.store.RawLineBatch;
+import io.synap.analysis.store.IngestProblem;
 import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.LogRecord;
-import io.synap.analysis.store.IngestProblem;
+import io.synap.analysis.store.RawLineBatch;
 import io.synap.analysis.store.StreamLabels;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +35,12 @@ final class LineBatchMiner {
     private final PatternRegistry patterns;
     private final LogAnalysisCounters counters;
 
-    LineBatchMiner(RawLineBatch batch, long receivedMillis, SourceParsingState source, PatternRegistry patterns, LogAnalysisCounters counters) {
+    LineBatchMiner(
+            RawLineBatch batch,
+            long receivedMillis,
+            SourceParsingState source,
+            PatternRegistry patterns,
+            LogAnalysisCounters counters) {
         this.batch = batch;
         this.receivedMillis = receivedMillis;
         this.source = source;
@@ -44,7 +49,8 @@ final class LineBatchMiner {
     }
 
     /** Counts an entry with its pattern. The former id is that in its record, or empty. */
-    static PatternRegistry.Mined add(PatternRegistry patterns, String formerId, ParsedLogEntry entry, long receivedMillis) {
+    static PatternRegistry.Mined add(
+            PatternRegistry patterns, String formerId, ParsedLogEntry entry, long receivedMillis) {
         long millis = entry.timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry.timeNanos(), 1_000_000);
         return patterns.addAgain(
                 formerId, entry.message(), millis, receivedMillis, entry.level().text(), entry.body());

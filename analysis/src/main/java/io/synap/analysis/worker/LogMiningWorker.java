@@ -1,8 +1,8 @@
 package io.synap.analysis.worker;
 
-import io.synap.analysis.store.StorageBudget;
 import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.StorageBudget;
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
@@ -74,7 +74,12 @@ public final class LogMiningWorker implements AutoCloseable {
      * @param threads 0 to measure the backlog only
      * @param memoryBytesMax about how much heap the loaded projects may use
      */
-    public LogMiningWorker(SynapClient client, int threads, long memoryBytesMax, StorageBudget capacity, LogAnalysisCounters counters) {
+    public LogMiningWorker(
+            SynapClient client,
+            int threads,
+            long memoryBytesMax,
+            StorageBudget capacity,
+            LogAnalysisCounters counters) {
         this.capacity = capacity;
         this.client = client;
         this.memoryBytesMax = memoryBytesMax;
@@ -155,7 +160,9 @@ public final class LogMiningWorker implements AutoCloseable {
         }
         long[] sizes = Stream.concat(
                         running.values().stream(),
-                        idleConsumers.values().stream().filter(IdleConsumer::isActive).map(IdleConsumer::bytes))
+                        idleConsumers.values().stream()
+                                .filter(IdleConsumer::isActive)
+                                .map(IdleConsumer::bytes))
                 .mapToLong(each -> each)
                 .sorted()
                 .toArray();

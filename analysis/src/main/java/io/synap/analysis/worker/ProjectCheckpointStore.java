@@ -1,8 +1,8 @@
 package io.synap.analysis.worker;
 
 import io.synap.analysis.store.ProjectCheckpoint;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.PublishedEvent;
@@ -146,7 +146,8 @@ final class ProjectCheckpointStore {
 
     void write(ProjectCheckpoint checkpoint) {
         changes.add(new Change(
-                ProjectRooms.CHECKPOINT, NewEvent.of(SnakeCaseJson.write(checkpoint)).type(ProjectRooms.CHECKPOINT)));
+                ProjectRooms.CHECKPOINT,
+                NewEvent.of(SnakeCaseJson.write(checkpoint)).type(ProjectRooms.CHECKPOINT)));
         List<NewEvent<byte[]>> events = new ArrayList<>();
         for (Change each : changes) {
             // The second part starts far above that of the project's first stream id.

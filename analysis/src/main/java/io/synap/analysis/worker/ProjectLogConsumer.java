@@ -4,16 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.pattern.PatternRegistry;
-import io.synap.analysis.store.RawLineBatch;
-import io.synap.analysis.store.StorageBudget;
-import io.synap.analysis.store.ProjectCheckpoint;
-import io.synap.analysis.store.WorkerControlEvent;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.IngestProblem;
 import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.LogRecord;
-import io.synap.analysis.store.IngestProblem;
-import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.store.LogSourceProgress;
+import io.synap.analysis.store.ProjectCheckpoint;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.RawLineBatch;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.StorageBudget;
+import io.synap.analysis.store.WorkerControlEvent;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
@@ -235,8 +235,8 @@ final class ProjectLogConsumer {
 
     private void mine(RawLineBatch batch, RoomEvent<byte[]> event) {
         long receivedMillis = receivedMillis(event);
-        SourceParsingState source =
-                Objects.requireNonNullElseGet(take(batch.source()), () -> new SourceParsingState(LogSourceProgress.none(batch.source())));
+        SourceParsingState source = Objects.requireNonNullElseGet(
+                take(batch.source()), () -> new SourceParsingState(LogSourceProgress.none(batch.source())));
         LineBatchMiner miner = new LineBatchMiner(batch, receivedMillis, source, patterns, counters);
         miner.mine();
         if (!miner.records.isEmpty()) {
@@ -268,7 +268,8 @@ final class ProjectLogConsumer {
         return byId - byClock > CLOCK_STEP_MILLIS_MIN ? byClock : byId;
     }
 
-    private void publish(RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String first) {
+    private void publish(
+            RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String first) {
         try {
             append(batch, streamId, receivedMillis, records, first);
         } catch (SynapClientException failure) {
@@ -281,14 +282,15 @@ final class ProjectLogConsumer {
                     streamId,
                     receivedMillis,
                     records.stream()
-                            .map(each ->
-                                    new LogRecord(ParsedLogEntry.unparsed(each.entry().body()), each.patternId(), ""))
+                            .map(each -> new LogRecord(
+                                    ParsedLogEntry.unparsed(each.entry().body()), each.patternId(), ""))
                             .toList(),
                     first);
         }
     }
 
-    private void append(RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String first) {
+    private void append(
+            RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String first) {
         NewEvent<byte[]> event = NewEvent.of(LogRecord.encode(records))
                 .type(LogRecord.TYPE)
                 .source(batch.source())

@@ -1,10 +1,10 @@
 package io.synap.analysis.worker;
 
+import io.synap.analysis.parse.LogStreamParser;
 import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.parse.LogStreamParser;
-import io.synap.analysis.store.RawLineBatch;
 import io.synap.analysis.store.LogSourceProgress;
+import io.synap.analysis.store.RawLineBatch;
 import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;

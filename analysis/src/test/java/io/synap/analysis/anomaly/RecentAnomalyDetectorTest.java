@@ -21,7 +21,8 @@ class RecentAnomalyDetectorTest {
 
     /** The kind and the pattern of each finding in the five minutes before a time. */
     private List<String> findings(long now) {
-        RecentAnomalyDetector recent = new RecentAnomalyDetector(START + now, Duration.ofMinutes(5), AnomalySensitivity.MEDIUM);
+        RecentAnomalyDetector recent =
+                new RecentAnomalyDetector(START + now, Duration.ofMinutes(5), AnomalySensitivity.MEDIUM);
         log.records.stream()
                 .filter(each -> each.timeMillis() < START + now)
                 .collect(Collectors.groupingBy(Found::patternId))

@@ -1,7 +1,7 @@
 package io.synap.analysis.anomaly;
 
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.pattern.PatternLookup;
 import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.store.LogRecord;

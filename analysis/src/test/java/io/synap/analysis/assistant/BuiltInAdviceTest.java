@@ -24,7 +24,9 @@ final class BuiltInAdviceTest {
                     .forEach(rule -> wanted.add(rule.path("id").asText()));
         }
 
-        assertThat(BuiltInAdvice.ALL.stream().filter(each -> each.when() == null).flatMap(each -> each.rules().stream()))
+        assertThat(BuiltInAdvice.ALL.stream()
+                        .filter(each -> each.when() == null)
+                        .flatMap(each -> each.rules().stream()))
                 .containsExactlyInAnyOrderElementsOf(wanted);
     }
 

@@ -3,10 +3,10 @@ package io.synap.analysis.classify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.analysis.Loghub;
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogEntryLevel;
-import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.parse.LogStreamParser;
+import io.synap.analysis.parse.ParsedLogEntry;
+import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.pattern.LogPattern;
 import io.synap.analysis.pattern.PatternMiner;
 import java.io.IOException;
@@ -48,7 +48,8 @@ class ClassificationAccuracyTest {
         }
     }
 
-    private record Sample(Label label, String template, LogEntryLevel level, String example, PatternClassification found) {
+    private record Sample(
+            Label label, String template, LogEntryLevel level, String example, PatternClassification found) {
         boolean isRight() {
             return found.category() == label.a() || found.category() == label.b();
         }
@@ -61,7 +62,8 @@ class ClassificationAccuracyTest {
     @BeforeAll
     static void classifyTheSamples() throws IOException {
         List<Label> labels;
-        try (InputStream in = Objects.requireNonNull(ClassificationAccuracyTest.class.getResourceAsStream("labels.tsv"))) {
+        try (InputStream in =
+                Objects.requireNonNull(ClassificationAccuracyTest.class.getResourceAsStream("labels.tsv"))) {
             labels = new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> !line.startsWith("#"))

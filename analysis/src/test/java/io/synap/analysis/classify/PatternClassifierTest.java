@@ -20,8 +20,10 @@ class PatternClassifierTest {
         return new PatternClassifier(RuleFileParser.read(rules), List.of());
     }
 
-    private static PatternClassifier corrected(String template, @Nullable ErrorCategory category, @Nullable ErrorSeverity severity) {
-        return new PatternClassifier(List.of(), List.of(new ClassificationCorrection("p1", template, category, severity, 0)));
+    private static PatternClassifier corrected(
+            String template, @Nullable ErrorCategory category, @Nullable ErrorSeverity severity) {
+        return new PatternClassifier(
+                List.of(), List.of(new ClassificationCorrection("p1", template, category, severity, 0)));
     }
 
     @Test
@@ -75,7 +77,11 @@ class PatternClassifierTest {
                         ErrorSeverity.CRITICAL,
                         0.82,
                         List.of(new Evidence(
-                                "disk-full", ErrorCategory.INFRASTRUCTURE, ErrorSeverity.CRITICAL, "No Space left", 9))));
+                                "disk-full",
+                                ErrorCategory.INFRASTRUCTURE,
+                                ErrorSeverity.CRITICAL,
+                                "No Space left",
+                                9))));
     }
 
     @Test
@@ -162,10 +168,16 @@ class PatternClassifierTest {
 
     @Test
     void anOppositeMessageDoesNotLearnWhetherItIsAnError() {
-        assertThat(classify(corrected("nightly export opened", ErrorCategory.NONE, null), "error", "nightly export failed")
+        assertThat(classify(
+                                corrected("nightly export opened", ErrorCategory.NONE, null),
+                                "error",
+                                "nightly export failed")
                         .reportsError())
                 .isTrue();
-        assertThat(classify(corrected("nightly export failed", ErrorCategory.CODE, null), "info", "nightly export opened")
+        assertThat(classify(
+                                corrected("nightly export failed", ErrorCategory.CODE, null),
+                                "info",
+                                "nightly export opened")
                         .reportsError())
                 .isFalse();
     }

@@ -42,7 +42,8 @@ class RuleFileParserTest {
     void rulesAreBounded() {
         assertThatThrownBy(() -> RuleFileParser.read("#".repeat(RuleFileParser.BYTES_MAX + 1)))
                 .hasMessageContaining("at most 65536 bytes");
-        assertThatThrownBy(() -> RuleFileParser.read("rules: [{id: a, category: code, any: [" + "x,".repeat(2_001) + "]}]"))
+        assertThatThrownBy(() ->
+                        RuleFileParser.read("rules: [{id: a, category: code, any: [" + "x,".repeat(2_001) + "]}]"))
                 .hasMessageContaining("2000 phrases");
     }
 

@@ -57,7 +57,8 @@ class ListQuerySchemaTest {
         for (String each : query.split("&", -1)) {
             arguments.put(each.substring(0, each.indexOf('=')), each.substring(each.indexOf('=') + 1));
         }
-        LogCommandRequest request = new LogCommandRequest(arguments, Map.of(), InputStream.nullInputStream(), NOBODY, new FakeRequestHeap(0));
+        LogCommandRequest request = new LogCommandRequest(
+                arguments, Map.of(), InputStream.nullInputStream(), NOBODY, new FakeRequestHeap(0));
         return ((LogCommandReply.Value) FIELDS.answer(request, rows.stream(), row -> row)).json();
     }
 
@@ -165,6 +166,7 @@ class ListQuerySchemaTest {
 
     @Test
     void likeDoesNotBacktrack() {
-        assertThat(new SqlLikePattern("%a".repeat(100) + "%b").test("a".repeat(65_536))).isFalse();
+        assertThat(new SqlLikePattern("%a".repeat(100) + "%b").test("a".repeat(65_536)))
+                .isFalse();
     }
 }

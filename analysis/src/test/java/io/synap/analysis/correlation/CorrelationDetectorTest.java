@@ -5,8 +5,8 @@ import static io.synap.analysis.anomaly.SyntheticLog.HOUR;
 import static io.synap.analysis.anomaly.SyntheticLog.MINUTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.anomaly.SyntheticLog;
 import io.synap.analysis.anomaly.AnomalySensitivity;
+import io.synap.analysis.anomaly.SyntheticLog;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,7 +34,9 @@ class CorrelationDetectorTest {
         Map<String, Consumer<SyntheticLog>> all = new LinkedHashMap<>();
         all.put("Poisson", log -> log.usual(DAY, 300, time -> 1));
         all.put("a shared wave", log -> log.usual(4 * DAY, 100, SyntheticLog::wave));
-        all.put("shared office hours", log -> log.usual(4 * DAY, 100, time -> Math.floor(SyntheticLog.officeHours(time))));
+        all.put(
+                "shared office hours",
+                log -> log.usual(4 * DAY, 100, time -> Math.floor(SyntheticLog.officeHours(time))));
         all.put("one shared burst", log -> log.usual(DAY, 20_000, time -> time / (5 * MINUTE) == 100 ? 1 : 0.001));
         all.put("bursts of their own", log -> {
             for (String template : List.of("a", "b", "c", "d")) {
@@ -161,7 +163,8 @@ class CorrelationDetectorTest {
     @Tag("nightly")
     void millionsOfRecordsWithManyPatternsFitIntoBoundedMemory() {
         long before = SyntheticLog.usedBytes();
-        CorrelationDetector correlations = new CorrelationDetector(SyntheticLog.UNKNOWN, CorrelationDetector.Options.DEFAULT);
+        CorrelationDetector correlations =
+                new CorrelationDetector(SyntheticLog.UNKNOWN, CorrelationDetector.Options.DEFAULT);
         log.flood(correlations::add);
         long bytes = SyntheticLog.usedBytes() - before;
         long start = System.nanoTime();

@@ -3,8 +3,8 @@ package io.synap.analysis.duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.pattern.PatternLookup;
 import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.store.LogRecord;
@@ -22,7 +22,8 @@ class BottleneckDetectorTest {
     private static final long START = 1_772_355_600_000L;
 
     private static ParsedLogEntry entry(String message, long millis, Map<String, String> fields) {
-        return new ParsedLogEntry(message, message, millis * 1_000_000, LogEntryLevel.INFO, "", "", "", "", fields, "header", 1, false);
+        return new ParsedLogEntry(
+                message, message, millis * 1_000_000, LogEntryLevel.INFO, "", "", "", "", fields, "header", 1, false);
     }
 
     private static Map<String, Double> found(String message, Map<String, String> fields) {

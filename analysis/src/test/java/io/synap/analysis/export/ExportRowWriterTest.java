@@ -20,7 +20,8 @@ class ExportRowWriterTest {
     private static final CsvRowWriter.Dialect COMMA = new CsvRowWriter.Dialect(',', false, false);
     private static final CsvRowWriter.Dialect SEMICOLON = new CsvRowWriter.Dialect(';', false, false);
 
-    private static String csv(CsvRowWriter.Dialect dialect, ExportTable.Column column, Object value) throws IOException {
+    private static String csv(CsvRowWriter.Dialect dialect, ExportTable.Column column, Object value)
+            throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CsvRowWriter csv = new CsvRowWriter(out, List.of(column), dialect);
         csv.add(ExportRow.of(SnakeCaseJson.MAPPER.valueToTree(Map.of("v", value))));
@@ -99,7 +100,8 @@ class ExportRowWriterTest {
         }
         assertThat(cell(COMMA, "\ta")).isEqualTo("\"'\ta\"");
         assertThat(cell(COMMA, "\ra")).isEqualTo("\"'\ra\"");
-        assertThat(csv(COMMA, new ExportTable.Column("=a;=b", "v", "", false), 1)).isEqualTo("\"'=a;'=b\"\r\n1\r\n");
+        assertThat(csv(COMMA, new ExportTable.Column("=a;=b", "v", "", false), 1))
+                .isEqualTo("\"'=a;'=b\"\r\n1\r\n");
     }
 
     @Test
@@ -143,7 +145,9 @@ class ExportRowWriterTest {
     void onlyTheFormForExcelCutsCells() throws IOException {
         String text = "a".repeat(40_000);
         assertThat(cell(COMMA, text)).isEqualTo(text);
-        assertThat(cell(new CsvRowWriter.Dialect(',', true, true), text)).hasSize(32_767).endsWith(" [cut]");
+        assertThat(cell(new CsvRowWriter.Dialect(',', true, true), text))
+                .hasSize(32_767)
+                .endsWith(" [cut]");
     }
 
     @Test

@@ -3,9 +3,9 @@ package io.synap.analysis.file;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.analysis.Loghub;
+import io.synap.analysis.parse.LogStreamParser;
 import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.parse.LogStreamParser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -51,7 +51,8 @@ class GeoLocatorTest {
         write(CITY);
         assertThat(locate(Map.of("cf-ipcountry", "DE", "x-country", "fr")))
                 .isEqualTo(country("DE", GeoLocation.Source.PLATFORM));
-        assertThat(locate(Map.of("cf-ipcountry", "XX", "x-country", "fr"))).isEqualTo(country("FR", GeoLocation.Source.HEADER));
+        assertThat(locate(Map.of("cf-ipcountry", "XX", "x-country", "fr")))
+                .isEqualTo(country("FR", GeoLocation.Source.HEADER));
         assertThat(locate(Map.of("cf-ipcountry", "T1", "x-country", "<b>", "x-nf-geo", "{")))
                 .isEqualTo(new GeoLocation("SE", "E", "Linköping", 58.4167, 15.6167, GeoLocation.Source.IP));
     }

@@ -54,8 +54,9 @@ class CronExpressionTest {
         */20 0 0 * * * | UTC                 | 2027-01-01T00:00Z | 2027-01-01T00:00:20Z 2027-01-01T00:00:40Z 2027-01-02T00:00Z
         """)
     void ticksAreAsTheManualSays(String cron, String zone, String from, String ticks) {
-        long[] expected =
-                Stream.of(ticks.split(" ", -1)).mapToLong(CronExpressionTest::millis).toArray();
+        long[] expected = Stream.of(ticks.split(" ", -1))
+                .mapToLong(CronExpressionTest::millis)
+                .toArray();
         assertThat(CronExpression.of(cron, zone)
                         .ticks(millis(from), CronExpression.NEVER)
                         .limit(expected.length)

@@ -34,7 +34,8 @@ final class LogQlCorpusTest {
             InMemoryLineSource lines = new InMemoryLineSource(run.lines().stream()
                     .map(text -> new LabeledLogLine(1, text, LogQlCorpus.STREAM, Map.of()))
                     .toList());
-            LogQueryResult result = LogQlQuery.parse(run.query()).logs(lines, 0, 2, LogLineSource.Order.OLDEST_FIRST, 100);
+            LogQueryResult result =
+                    LogQlQuery.parse(run.query()).logs(lines, 0, 2, LogLineSource.Order.OLDEST_FIRST, 100);
             softly.assertThat(result.lines().stream()
                             .map(line -> run.show(line.labels(), line.text()))
                             .sorted()

@@ -31,7 +31,8 @@ final class LogQlQueryTest {
 
     @Test
     void limitEndsTheReadingAndIsNoPartialResult() {
-        LogQueryResult result = LogQlQuery.parse("{app=`api`}").logs(lines, 0, 9 * SECOND, LogLineSource.Order.OLDEST_FIRST, 1);
+        LogQueryResult result =
+                LogQlQuery.parse("{app=`api`}").logs(lines, 0, 9 * SECOND, LogLineSource.Order.OLDEST_FIRST, 1);
         assertThat(result.lines()).hasSize(1);
         assertThat(result.isPartial()).isFalse();
         assertThat(lines.linesRead).isEqualTo(1);
@@ -94,7 +95,8 @@ final class LogQlQueryTest {
 
     @Test
     void topkChoosesAtEachStep() {
-        List<MetricSeries> series = LogQlQuery.parse("topk(1, sum by (detected_level) (count_over_time({app=`api`}[5s])))")
+        List<MetricSeries> series = LogQlQuery.parse(
+                        "topk(1, sum by (detected_level) (count_over_time({app=`api`}[5s])))")
                 .metrics(lines, QueryTimeSteps.of(SECOND, 3 * SECOND, 2 * SECOND))
                 .series();
         assertThat(series)
@@ -117,8 +119,8 @@ final class LogQlQueryTest {
         LogQueryResult found = logs("{app=`api`}", lines);
         assertThat(found.lines()).hasSize(2);
         assertThat(found.isPartial()).isTrue();
-        MetricQueryResult absent =
-                LogQlQuery.parse("absent_over_time({app=`api`} |= `took` [1m])").metrics(lines, QueryTimeSteps.at(9 * SECOND));
+        MetricQueryResult absent = LogQlQuery.parse("absent_over_time({app=`api`} |= `took` [1m])")
+                .metrics(lines, QueryTimeSteps.at(9 * SECOND));
         assertThat(absent.series()).isEmpty();
         assertThat(absent.isPartial()).isTrue();
     }

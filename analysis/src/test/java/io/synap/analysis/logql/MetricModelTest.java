@@ -56,7 +56,8 @@ final class MetricModelTest {
         for (int i = 0; i < 300 * Integer.getInteger("synap.seeds", 1); i++) {
             Model model = random.nextInt(4) == 0 ? binary(aggregated(), aggregated()) : aggregated();
             long start = random.nextInt(85, 125) * SECOND;
-            QueryTimeSteps steps = QueryTimeSteps.of(start, start + random.nextInt(30) * SECOND, random.nextInt(1, 8) * SECOND);
+            QueryTimeSteps steps =
+                    QueryTimeSteps.of(start, start + random.nextInt(30) * SECOND, random.nextInt(1, 8) * SECOND);
             InMemoryLineSource stored = new InMemoryLineSource(lines);
             stored.canCount = random.nextBoolean();
             List<MetricSeries> result =

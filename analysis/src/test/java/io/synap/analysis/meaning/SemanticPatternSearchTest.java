@@ -87,7 +87,8 @@ class SemanticPatternSearchTest {
 
     @Test
     void aSearchEndsAtItsTimeLimitAndSaysSo() {
-        SemanticPatternSearch hurried = new SemanticPatternSearch(_ -> patterns.stream(), () -> encoder, 0, ENOUGH, Duration.ZERO);
+        SemanticPatternSearch hurried =
+                new SemanticPatternSearch(_ -> patterns.stream(), () -> encoder, 0, ENOUGH, Duration.ZERO);
 
         assertThat(hurried.find("a", "disk", 5)).matches(found -> found.timedOut() && found.patterns() == 0);
         assertThat(search(1 << 20, ENOUGH).find("a", "disk", 5).timedOut()).isFalse();
@@ -172,6 +173,8 @@ class SemanticPatternSearchTest {
         }
 
         assertThat(EmbeddingEncoderLoader.load(folder.toString()).name()).isEqualTo("recording");
-        assertThat(EmbeddingEncoderLoader.load(folder.resolve("absent").toString()).name()).isEqualTo("built-in");
+        assertThat(EmbeddingEncoderLoader.load(folder.resolve("absent").toString())
+                        .name())
+                .isEqualTo("built-in");
     }
 }

@@ -134,7 +134,9 @@ class SemanticSearchAccuracyTest {
     }
 
     private static List<String> terms(String text) {
-        return WordStemmer.stems(text).stream().filter(SynonymVocabulary.ENGLISH::counts).toList();
+        return WordStemmer.stems(text).stream()
+                .filter(SynonymVocabulary.ENGLISH::counts)
+                .toList();
     }
 
     private static boolean isFirst(@Nullable Integer rank) {

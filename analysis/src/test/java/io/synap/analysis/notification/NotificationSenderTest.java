@@ -50,11 +50,13 @@ class NotificationSenderTest {
     private final FakeOutside outside = new FakeOutside();
 
     private void send(String url, String... allowed) throws IOException, InterruptedException {
-        NotificationChannel channel = new NotificationChannel("p", "c", NotificationChannel.WEBHOOK, "", url, WebhookSignature.newSecret(), List.of(), 1, 100, 0);
+        NotificationChannel channel = new NotificationChannel(
+                "p", "c", NotificationChannel.WEBHOOK, "", url, WebhookSignature.newSecret(), List.of(), 1, 100, 0);
         BiConsumer<String, NewEvent<byte[]>> none = (room, event) -> {
             throw new AssertionError();
         };
-        new NotificationSender(none, new NotificationSettings(List.of(allowed), List.of(), false), outside, Clock.systemUTC())
+        new NotificationSender(
+                        none, new NotificationSettings(List.of(allowed), List.of(), false), outside, Clock.systemUTC())
                 .send(channel, "{\"id\":\"msg_1\"}".getBytes(UTF_8));
     }
 

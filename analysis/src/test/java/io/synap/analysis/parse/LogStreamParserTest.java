@@ -197,7 +197,13 @@ class LogStreamParserTest {
                         new RawLogLine("ts=1772359200 level=info thread=t user=ann id=1 msg=paid", "", 7, known, true))
                 .getFirst();
         assertThat(entry)
-                .extracting(ParsedLogEntry::timeNanos, ParsedLogEntry::level, ParsedLogEntry::logger, ParsedLogEntry::thread, ParsedLogEntry::traceId, ParsedLogEntry::fields)
+                .extracting(
+                        ParsedLogEntry::timeNanos,
+                        ParsedLogEntry::level,
+                        ParsedLogEntry::logger,
+                        ParsedLogEntry::thread,
+                        ParsedLogEntry::traceId,
+                        ParsedLogEntry::fields)
                 .containsExactly(7L, LogEntryLevel.WARN, "cart", "t", TRACE, Map.of("user", "bob", "id", "1"));
     }
 
@@ -313,7 +319,10 @@ class LogStreamParserTest {
 
         assertThat(parse(new LogStreamParser(""), parts))
                 .extracting(
-                        ParsedLogEntry::message, ParsedLogEntry::level, entry -> entry.fields().get("data"), ParsedLogEntry::lines)
+                        ParsedLogEntry::message,
+                        ParsedLogEntry::level,
+                        entry -> entry.fields().get("data"),
+                        ParsedLogEntry::lines)
                 .containsExactly(tuple("paid", LogEntryLevel.ERROR, "xy", 3));
     }
 
@@ -328,7 +337,11 @@ class LogStreamParserTest {
                 "stderr F \tat Shop.main");
 
         assertThat(parse(new LogStreamParser(""), lines))
-                .extracting(entry -> entry.fields().get("stream"), ParsedLogEntry::level, ParsedLogEntry::lines, ParsedLogEntry::continuation)
+                .extracting(
+                        entry -> entry.fields().get("stream"),
+                        ParsedLogEntry::level,
+                        ParsedLogEntry::lines,
+                        ParsedLogEntry::continuation)
                 .containsExactly(
                         tuple("stdout", LogEntryLevel.WARN, 1, false),
                         tuple("stderr", LogEntryLevel.ERROR, 1, false),
@@ -428,7 +441,8 @@ class LogStreamParserTest {
             assertThat(entries.stream().mapToInt(ParsedLogEntry::lines).sum())
                     .as("seed %d", seed)
                     .isEqualTo(lines.size());
-            assertThat(String.join("\n", entries.stream().map(ParsedLogEntry::body).toList()))
+            assertThat(String.join(
+                            "\n", entries.stream().map(ParsedLogEntry::body).toList()))
                     .as("seed %d", seed)
                     .isEqualTo(String.join("\n", lines));
         }

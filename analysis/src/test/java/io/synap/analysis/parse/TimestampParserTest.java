@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class TimestampParserTest {
     private static String read(String text, String now) {
-        long nanos =
-                TimestampParser.parse(text, ZoneId.of("Europe/Berlin"), Instant.parse(now).toEpochMilli());
+        long nanos = TimestampParser.parse(
+                text, ZoneId.of("Europe/Berlin"), Instant.parse(now).toEpochMilli());
         return nanos == 0 ? "none" : Instant.EPOCH.plusNanos(nanos).toString();
     }
 
@@ -97,7 +97,8 @@ class TimestampParserTest {
     void aStreamKeepsTheOrderOfDayAndMonthThatItHasShown() {
         LogStreamParser parser = new LogStreamParser("");
         LogStreamParserTest.parse(parser, List.of("31/05/2025 10:00:00 a"));
-        ParsedLogEntry next = LogStreamParserTest.parse(new LogStreamParser(parser.save()), List.of("01/06/2025 10:00:00 a"))
+        ParsedLogEntry next = LogStreamParserTest.parse(
+                        new LogStreamParser(parser.save()), List.of("01/06/2025 10:00:00 a"))
                 .getFirst();
         assertThat(Instant.EPOCH.plusNanos(next.timeNanos())).isEqualTo("2025-06-01T08:00:00Z");
         assertThat(read("01/06/2025 10:00:00")).isEqualTo("2025-01-06T09:00:00Z");

@@ -65,7 +65,8 @@ class PatternEditTest {
     @Test
     void aMergedTemplateHasTheCommonWordsOrIsTheFirstOne() {
         String first = shelf.add("wrong password for ann, port 22");
-        shelf.edit(PatternEdit.merge(List.of(first, shelf.add("repeated 5 times: wrong password for unknown user, port 2"))));
+        shelf.edit(PatternEdit.merge(
+                List.of(first, shelf.add("repeated 5 times: wrong password for unknown user, port 2"))));
         assertThat(shelf.counts()).containsOnlyKeys("<*> wrong password for <*>, port <*>");
         shelf.edit(PatternEdit.merge(List.of(first, shelf.add("denied"))));
         assertThat(shelf.counts()).containsOnlyKeys("wrong password for ann, port <*>");

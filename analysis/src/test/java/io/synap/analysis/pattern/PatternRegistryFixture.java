@@ -39,8 +39,8 @@ final class PatternRegistryFixture {
 
     String add(String message, long timeMillis, long receivedMillis) {
         int before = registry.changedCount();
-        String id =
-                registry.add(message, timeMillis, receivedMillis, "info", message).id();
+        String id = registry.add(message, timeMillis, receivedMillis, "info", message)
+                .id();
         assertThat(registry.changedCount()).isLessThanOrEqualTo(before + 1);
         return id;
     }

@@ -48,7 +48,8 @@ class VariableMaskerTest {
     void onlyTheStartOfALongMessageCounts() {
         String start = "a b ".repeat(MessageTokens.COUNT_MAX / 2);
         assertThat(masked(start + "more")).isEqualTo(start.strip());
-        assertThat(masked("large " + "1".repeat(VariableMasker.CHARS_MAX) + " more")).isEqualTo("large <*>");
+        assertThat(masked("large " + "1".repeat(VariableMasker.CHARS_MAX) + " more"))
+                .isEqualTo("large <*>");
     }
 
     @Test

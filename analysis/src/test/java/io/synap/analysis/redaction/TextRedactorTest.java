@@ -3,8 +3,8 @@ package io.synap.analysis.redaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.analysis.Loghub;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.RedactionSettings;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -150,7 +150,8 @@ final class TextRedactorTest {
     @Test
     void aSecretIsAlsoReplacedBeforeTheFieldThatNamesIt() throws IOException {
         String given = "{\"template\": \"key kQzVxWy is old\", \"api_key\": \"kQzVxWy\"}";
-        assertThat(redaction().apply(SnakeCaseJson.MAPPER.readTree(given)).toString()).doesNotContain("kQzVxWy");
+        assertThat(redaction().apply(SnakeCaseJson.MAPPER.readTree(given)).toString())
+                .doesNotContain("kQzVxWy");
     }
 
     @Test

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.request.HttpCapture;
 import io.synap.analysis.request.HttpRequestRecord;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.RedactionSettings;
+import io.synap.analysis.store.SnakeCaseJson;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +29,8 @@ class HttpRedactorTest {
     private static JsonNode stored(String path, HttpCapture capture) {
         HttpRequestRecord record = HttpRequestRecord.of(1, "POST", path, 200, 1);
         byte[] data = RequestSnapshot.redacted(
-                new HttpCapture.Captured(record, capture), new HttpRedactor(new RedactionSettings(false, Map.of()), LIMIT));
+                new HttpCapture.Captured(record, capture),
+                new HttpRedactor(new RedactionSettings(false, Map.of()), LIMIT));
         String text = new String(data, UTF_8);
         assertThat(text).doesNotContain(SECRET);
         return SnakeCaseJson.read(text.split("\n", 2)[1].getBytes(UTF_8), JsonNode.class);
@@ -73,7 +74,8 @@ class HttpRedactorTest {
         String query = "a=b+c&api%5Fkey=f$&user[pwd]=g$&next=%2Fx%3Ftoken%3Dh$&key=i$&flag".replace("$", SECRET);
         HttpCapture.Body echo = new HttpCapture.Body("you are a" + SECRET, false, false);
 
-        JsonNode content = stored("/reset/a" + SECRET, new HttpCapture(query, headers, HttpCapture.Body.EMPTY, answer, echo));
+        JsonNode content =
+                stored("/reset/a" + SECRET, new HttpCapture(query, headers, HttpCapture.Body.EMPTY, answer, echo));
 
         assertThat(content.get("query").asText()).matches("a=b\\+c&api%5Fkey=\\[secret-\\d+]&.*&flag");
         assertThat(String.join(" ", places(content).stream().sorted().toList()))

@@ -9,9 +9,9 @@ import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.notification.OutboundTransport;
 import io.synap.analysis.request.HttpCapture;
 import io.synap.analysis.request.HttpRequestRecord;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.RedactionSettings;
 import io.synap.analysis.store.ReplaySettings;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.RoomEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -48,7 +48,8 @@ class RequestReplayerTest {
 
     private final List<String> sent = new ArrayList<>();
     private String address = "10.1.2.3";
-    private Function<OutboundTransport.Receiver, CompletableFuture<?>> target = _ -> CompletableFuture.completedFuture(true);
+    private Function<OutboundTransport.Receiver, CompletableFuture<?>> target =
+            _ -> CompletableFuture.completedFuture(true);
 
     private final RequestReplayer replayer = new RequestReplayer(
             new ReplaySettings(
@@ -94,7 +95,8 @@ class RequestReplayerTest {
     private JsonNode replay(String base, String path) {
         HttpCapture capture = new HttpCapture("", Map.of(), HttpCapture.Body.EMPTY, Map.of(), HttpCapture.Body.EMPTY);
         byte[] data = RequestSnapshot.redacted(
-                new HttpCapture.Captured(HttpRequestRecord.of(1, "GET", path, 200, 1), capture), new HttpRedactor(SECRETS, 1024));
+                new HttpCapture.Captured(HttpRequestRecord.of(1, "GET", path, 200, 1), capture),
+                new HttpRedactor(SECRETS, 1024));
         Optional<String> none = Optional.empty();
         RoomEvent<byte[]> event = new RoomEvent<>(
                 "", "", 0, "1-0", none, none, Optional.of(data), Map.of(), Instant.EPOCH, Map.of(), Map.of());
@@ -110,7 +112,8 @@ class RequestReplayerTest {
         return replayer.replay(
                 new RequestSnapshot("shop", event),
                 new RequestCapturePolicy(List.of(), base, List.of()),
-                new LogCommandRequest(SnakeCaseJson.MAPPER.createObjectNode(), Map.of(), InputStream.nullInputStream(), CALLER, heap),
+                new LogCommandRequest(
+                        SnakeCaseJson.MAPPER.createObjectNode(), Map.of(), InputStream.nullInputStream(), CALLER, heap),
                 new HttpRedactor(SECRETS, 1024),
                 new HashMap<>());
     }

@@ -13,11 +13,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ResponseComparisonTest {
     private static RedactedHttpMessage message(String body) {
-        return new RedactedHttpMessage(Map.of("content-type", "application/json"), body.replace('\'', '"'), false, false);
+        return new RedactedHttpMessage(
+                Map.of("content-type", "application/json"), body.replace('\'', '"'), false, false);
     }
 
-    private static JsonNode compare(RedactedHttpMessage before, int status, RedactedHttpMessage after, String... ignored) {
-        return ResponseComparison.of(200, before, status, after, List.of(ignored), HttpRedactor.placeholders(List.of()));
+    private static JsonNode compare(
+            RedactedHttpMessage before, int status, RedactedHttpMessage after, String... ignored) {
+        return ResponseComparison.of(
+                200, before, status, after, List.of(ignored), HttpRedactor.placeholders(List.of()));
     }
 
     @ParameterizedTest
@@ -52,7 +55,8 @@ class ResponseComparisonTest {
 
     @Test
     void statusAndMediaTypeAreStructure() {
-        RedactedHttpMessage withCharset = new RedactedHttpMessage(Map.of("content-type", "Application/JSON; charset=utf-8"), "1", false, false);
+        RedactedHttpMessage withCharset =
+                new RedactedHttpMessage(Map.of("content-type", "Application/JSON; charset=utf-8"), "1", false, false);
         RedactedHttpMessage text = new RedactedHttpMessage(Map.of("content-type", "text/plain"), "1", false, false);
 
         assertThat(compare(message("1"), 200, withCharset).get("same_structure").asBoolean())

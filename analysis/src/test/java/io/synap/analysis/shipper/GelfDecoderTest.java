@@ -60,6 +60,7 @@ class GelfDecoderTest {
         for (String each : List.of("", "text", "x", "[]", "{\"host\":\"web1\"}", "{\"short_message\":\"a\"} b")) {
             assertRefused(ErrorCode.MALFORMED, () -> decode(each));
         }
-        assertRefused(ErrorCode.BODY_TOO_LARGE, () -> GelfDecoder.decode(gzip(new byte[GelfDecoder.MESSAGE_BYTES_MAX + 1])));
+        assertRefused(
+                ErrorCode.BODY_TOO_LARGE, () -> GelfDecoder.decode(gzip(new byte[GelfDecoder.MESSAGE_BYTES_MAX + 1])));
     }
 }

@@ -1,19 +1,18 @@
 package io.synap.analysis.source;
 
-import io.synap.analysis.logql.LogLineSource;
 import io.synap.analysis.parse.RawLogLine;
 import io.synap.analysis.store.AiSettings;
 import io.synap.analysis.store.AnalysisSettings;
+import io.synap.analysis.store.ApiMonitorSettings;
 import io.synap.analysis.store.IndexSettings;
+import io.synap.analysis.store.IngestProblem;
 import io.synap.analysis.store.JobSettings;
 import io.synap.analysis.store.LinkSettings;
 import io.synap.analysis.store.LogAnalysisSettings;
-import io.synap.analysis.store.SemanticSearchSettings;
-import io.synap.analysis.store.ApiMonitorSettings;
 import io.synap.analysis.store.NotificationSettings;
-import io.synap.analysis.store.IngestProblem;
 import io.synap.analysis.store.RedactionSettings;
 import io.synap.analysis.store.ReplaySettings;
+import io.synap.analysis.store.SemanticSearchSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.nio.file.Path;

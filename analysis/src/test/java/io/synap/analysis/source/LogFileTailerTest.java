@@ -58,10 +58,11 @@ class LogFileTailerTest {
 
     private LogFileTailer follow() throws IOException {
         if (follower == null) {
-            LogFileFinder files =
-                    new LogFileFinder(folder.resolve(name), FakeLogSourceSink.allowing(List.of(folder), List.of()), network);
+            LogFileFinder files = new LogFileFinder(
+                    folder.resolve(name), FakeLogSourceSink.allowing(List.of(folder), List.of()), network);
             InstantSource clock = () -> Instant.ofEpochMilli(nowMillis);
-            follower = new LogFileTailer(files, fromEnd, project, new SourceHeapBudget(), clock.withZone(ZoneOffset.UTC), () -> 1);
+            follower = new LogFileTailer(
+                    files, fromEnd, project, new SourceHeapBudget(), clock.withZone(ZoneOffset.UTC), () -> 1);
         }
         while (follower.step() == 0) {
             nowMillis++;

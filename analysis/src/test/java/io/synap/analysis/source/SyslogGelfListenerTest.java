@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.IngestProblem;
+import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -90,7 +90,8 @@ class SyslogGelfListenerTest {
 
     @Test
     void theEscapesOfRsyslogBecomeLinesAndHostAndProgramAreTheStream() {
-        RawLogLine line = SyslogGelfListener.syslog("<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
+        RawLogLine line =
+                SyslogGelfListener.syslog("<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
 
         assertThat(line.text()).endsWith("order #0123 failed\n\tat Shop.buy");
         assertThat(line.stream()).isEqualTo("web1 shop");

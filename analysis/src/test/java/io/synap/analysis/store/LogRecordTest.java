@@ -2,8 +2,8 @@ package io.synap.analysis.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.parse.LogEntryLevel;
+import io.synap.analysis.parse.ParsedLogEntry;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -42,7 +42,8 @@ class LogRecordTest {
     void anyChoiceOfRecordsHasTheLabelsOfThoseBefore() {
         List<LogRecord> records = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
-            ParsedLogEntry entry = new ParsedLogEntry("é\n" + i, "", i, LogEntryLevel.WARN, "", "", "", "", Map.of(), "json", 1, false);
+            ParsedLogEntry entry = new ParsedLogEntry(
+                    "é\n" + i, "", i, LogEntryLevel.WARN, "", "", "", "", Map.of(), "json", 1, false);
             StreamLabels sent = new StreamLabels(new TreeMap<>(Map.of("app", "a" + i / 3)), Map.of("n", "" + i / 2));
             records.add(new LogRecord(entry, "p1", "", sent));
         }

@@ -1,8 +1,8 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.system.CpuTimeSample;
 import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ServerCpuClock;
-import io.synap.bench.system.CpuTimeSample;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,7 +71,11 @@ public final class BrokerLoadGenerator {
     private volatile boolean mayTake = true;
     private volatile boolean recording;
 
-    public BrokerLoadGenerator(Plan plan, ConnectionOpener<BrokerPublisher> publishing, ConnectionOpener<BrokerConsumer> taking, ServerCpuClock cpu) {
+    public BrokerLoadGenerator(
+            Plan plan,
+            ConnectionOpener<BrokerPublisher> publishing,
+            ConnectionOpener<BrokerConsumer> taking,
+            ServerCpuClock cpu) {
         this.plan = plan;
         this.publishing = publishing;
         this.taking = taking;

@@ -29,7 +29,11 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     public static ConnectionPool of(
-            int publishers, int takers, int batch, ConnectionOpener<BrokerPublisher> publishing, ConnectionOpener<BrokerConsumer> taking)
+            int publishers,
+            int takers,
+            int batch,
+            ConnectionOpener<BrokerPublisher> publishing,
+            ConnectionOpener<BrokerConsumer> taking)
             throws IOException, InterruptedException {
         ConnectionPool connectionPool = new ConnectionPool(Math.max(publishers, takers), batch);
         try {

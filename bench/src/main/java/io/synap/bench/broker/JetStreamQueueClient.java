@@ -51,7 +51,8 @@ public final class JetStreamQueueClient implements BrokerClient {
     }
 
     /** Confined to one thread. */
-    private record Fetcher(JetStreamConnection link, JetStreamSubscription subscription, int batch) implements BrokerConsumer {
+    private record Fetcher(JetStreamConnection link, JetStreamSubscription subscription, int batch)
+            implements BrokerConsumer {
         @Override
         public int take() {
             List<Message> messages = subscription.fetch(batch, WAIT);

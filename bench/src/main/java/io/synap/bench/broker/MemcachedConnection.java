@@ -12,11 +12,13 @@ final class MemcachedConnection extends KvConnection {
     private static final int LINE_BYTES_MAX = 1024;
     private static final String ITEMS = "STAT curr_items ";
     private static final byte[] SET = BlockingRespConnection.ascii("set ");
-    private static final byte[] SET_END = BlockingRespConnection.ascii(" 0 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
+    private static final byte[] SET_END =
+            BlockingRespConnection.ascii(" 0 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
     private static final byte[] STORED = BlockingRespConnection.ascii("STORED\r\n");
     private static final byte[] GET = BlockingRespConnection.ascii("get");
     private static final byte[] VALUE = BlockingRespConnection.ascii("VALUE ");
-    private static final byte[] VALUE_END = BlockingRespConnection.ascii(" 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
+    private static final byte[] VALUE_END =
+            BlockingRespConnection.ascii(" 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
     private static final byte[] END = BlockingRespConnection.ascii("END\r\n");
     private static final byte[] LINE_END = BlockingRespConnection.ascii("\r\n");
 
@@ -50,7 +52,8 @@ final class MemcachedConnection extends KvConnection {
             // The reply leaves out a missing key.
             boolean found = takes(VALUE) && takes(requests.keyBytes(keys[i])) && takes(VALUE_END);
             ByteBuffer in = link.need(found ? LoadRequestEncoder.VALUE_BYTES : 0);
-            requireValue(keys[i], in.array(), in.arrayOffset() + in.position(), found ? LoadRequestEncoder.VALUE_BYTES : -1);
+            requireValue(
+                    keys[i], in.array(), in.arrayOffset() + in.position(), found ? LoadRequestEncoder.VALUE_BYTES : -1);
             BufferedConnection.skip(in, LoadRequestEncoder.VALUE_BYTES);
             expect(LINE_END);
         }

@@ -34,7 +34,8 @@ public final class RedisListClient implements BrokerClient {
 
     @Override
     public BrokerConsumer taker(int port, String queue, int batch) throws IOException {
-        return new Mover(new BlockingRespConnection(port), queue, queue + ":taken:" + receivers.incrementAndGet(), batch);
+        return new Mover(
+                new BlockingRespConnection(port), queue, queue + ":taken:" + receivers.incrementAndGet(), batch);
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.synap.bench.client;
 
+import io.synap.bench.system.CpuTimeSample;
 import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ServerCpuClock;
-import io.synap.bench.system.CpuTimeSample;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;

@@ -36,7 +36,8 @@ public final class CompareResultsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        RegressionGuard.Report report = RegressionGuard.compare(BenchmarkResultsFile.read(base), BenchmarkResultsFile.read(current));
+        RegressionGuard.Report report =
+                RegressionGuard.compare(BenchmarkResultsFile.read(base), BenchmarkResultsFile.read(current));
         spec.commandLine().getOut().print(report.render());
         spec.commandLine().getOut().flush();
         return report.worst().exitCode();

@@ -77,7 +77,8 @@ final class CpuRatioBaseline {
     }
 
     /** Replaces the ratios of these families. Those of other families stay if they are from the same kind of machine. */
-    void update(List<RegressionVerdict> verdicts, MachineInfo machine, Map<String, String> versions) throws IOException {
+    void update(List<RegressionVerdict> verdicts, MachineInfo machine, Map<String, String> versions)
+            throws IOException {
         if (!machine().equals(Optional.of(kind(machine)))) {
             root.putObject(suite).put("machine", kind(machine));
         }

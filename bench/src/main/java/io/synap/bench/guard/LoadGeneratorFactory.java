@@ -1,17 +1,17 @@
 package io.synap.bench.guard;
 
-import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.broker.BrokerClient;
-import io.synap.bench.broker.BrokerPublisher;
-import io.synap.bench.broker.RespStreamClient;
 import io.synap.bench.broker.BrokerConsumer;
+import io.synap.bench.broker.BrokerPublisher;
+import io.synap.bench.broker.ConnectionPool;
+import io.synap.bench.broker.RespStreamClient;
 import io.synap.bench.client.KvClientDriver;
 import io.synap.bench.client.PipelinedCallLoad;
 import io.synap.bench.client.SynapDriver;
 import io.synap.bench.load.KvBatchLoad;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.pubsub.PubSubDialect;
 import io.synap.bench.pubsub.LockstepPublisher;
+import io.synap.bench.pubsub.PubSubDialect;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -64,7 +64,8 @@ final class LoadGeneratorFactory {
         return FixedWorkLoadGenerator.of(slice, events::close, control::close);
     }
 
-    private static FixedWorkLoadGenerator messages(BrokerClient client, int port, String name) throws IOException, InterruptedException {
+    private static FixedWorkLoadGenerator messages(BrokerClient client, int port, String name)
+            throws IOException, InterruptedException {
         client.create(port, name);
         BrokerPublisher publisher = client.publisher(port, name);
         BrokerConsumer taker = client.taker(port, name, BATCH);
@@ -93,7 +94,8 @@ final class LoadGeneratorFactory {
 
     static FixedWorkLoadGenerator http(BenchServer server) throws IOException {
         String path = "/api/v1/kv/" + NAME;
-        byte[] put = HttpLoadConnection.request("PUT", path, "application/json", "{\"value\":\"" + "v".repeat(BATCH) + "\"}");
+        byte[] put = HttpLoadConnection.request(
+                "PUT", path, "application/json", "{\"value\":\"" + "v".repeat(BATCH) + "\"}");
         byte[] get = HttpLoadConnection.get(path);
         List<HttpLoadConnection> links = new ArrayList<>();
         for (int i = 0; i < HTTP_CONNECTIONS; i++) {
@@ -111,7 +113,10 @@ final class LoadGeneratorFactory {
             return HTTP_ROUNDS * HTTP_CONNECTIONS;
         };
         return new FixedWorkLoadGenerator(
-                slice, links.stream().<FixedWorkLoadGenerator.Connection>map(link -> link::close).toList());
+                slice,
+                links.stream()
+                        .<FixedWorkLoadGenerator.Connection>map(link -> link::close)
+                        .toList());
     }
 
     /** SET and GET with the Java client. */
@@ -132,7 +137,8 @@ final class LoadGeneratorFactory {
     static FixedWorkLoadGenerator.Opener writes(BrokerClient client) {
         return server -> {
             int port = server.port();
-            ConnectionPool connectionPool = ConnectionPool.of(WRITERS, 0, 1, () -> client.publisher(port, NAME), () -> client.taker(port, NAME, 1));
+            ConnectionPool connectionPool = ConnectionPool.of(
+                    WRITERS, 0, 1, () -> client.publisher(port, NAME), () -> client.taker(port, NAME, 1));
             FixedWorkLoadGenerator.Slice slice = () -> {
                 var _ = connectionPool.publish(WRITES);
                 return WRITES;

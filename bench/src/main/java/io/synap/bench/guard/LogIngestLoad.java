@@ -26,7 +26,8 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
     private final BenchServer server;
     private final String counter;
     private final HttpLoadConnection link;
-    private final byte[] request = HttpLoadConnection.request("POST", "/api/v1/projects/guard/logs", "text/plain", lines());
+    private final byte[] request =
+            HttpLoadConnection.request("POST", "/api/v1/projects/guard/logs", "text/plain", lines());
     private final SplittableRandom pauses = new SplittableRandom(0);
     private long sent;
 

@@ -10,8 +10,10 @@ import java.time.Duration;
  * @param blocksMin how many blocks a window has at least, however long they take
  */
 record MeasurementDurations(Duration warmUpMax, Duration window, int blocksMin) {
-    static final MeasurementDurations SHORT = new MeasurementDurations(Duration.ofSeconds(10), Duration.ofSeconds(2), 20);
-    static final MeasurementDurations FULL = new MeasurementDurations(Duration.ofSeconds(30), Duration.ofSeconds(8), 60);
+    static final MeasurementDurations SHORT =
+            new MeasurementDurations(Duration.ofSeconds(10), Duration.ofSeconds(2), 20);
+    static final MeasurementDurations FULL =
+            new MeasurementDurations(Duration.ofSeconds(30), Duration.ofSeconds(8), 60);
 
     MeasurementDurations times(int factor) {
         return new MeasurementDurations(warmUpMax.multipliedBy(factor), window.multipliedBy(factor), blocksMin);

@@ -1,8 +1,8 @@
 package io.synap.bench.guard;
 
 import io.synap.bench.system.ChildProcessRegistry;
-import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ExecutableFinder;
+import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.channels.FileChannel;

@@ -1,9 +1,9 @@
 package io.synap.bench.guard;
 
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.SuiteResults;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.SuiteResults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

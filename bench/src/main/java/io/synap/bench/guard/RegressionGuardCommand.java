@@ -1,12 +1,12 @@
 package io.synap.bench.guard;
 
-import io.synap.bench.server.RedisLauncher;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.RedisLauncher;
 import io.synap.bench.server.SynapHome;
 import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.ExecutableFinder;
 import io.synap.bench.system.MachineInfo;
 import io.synap.bench.system.MeasurementException;
-import io.synap.bench.system.ExecutableFinder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -129,9 +129,14 @@ public final class RegressionGuardCommand implements Callable<Integer> {
                 notes.add("There is no build to compare with: " + e.getMessage());
                 return publish(new RegressionReport(suite(), "no build", machine, List.of(), notes));
             }
-            RegressionVerdict.Rules rules = new RegressionVerdict.Rules(runs, slowdownMax(home, other), driftMax(baseline, machine));
-            RegressionTrial.Plan plan =
-                    new RegressionTrial.Plan(other.home(), home, settings, full ? MeasurementDurations.FULL : MeasurementDurations.SHORT, versions.keySet());
+            RegressionVerdict.Rules rules =
+                    new RegressionVerdict.Rules(runs, slowdownMax(home, other), driftMax(baseline, machine));
+            RegressionTrial.Plan plan = new RegressionTrial.Plan(
+                    other.home(),
+                    home,
+                    settings,
+                    full ? MeasurementDurations.FULL : MeasurementDurations.SHORT,
+                    versions.keySet());
             List<RegressionVerdict> verdicts = measure(
                     new RegressionTrial(plan, workFolder, progress()),
                     families,
@@ -147,14 +152,16 @@ public final class RegressionGuardCommand implements Callable<Integer> {
     }
 
     private List<RegressionWorkload> families() {
-        List<String> known = RegressionWorkload.ALL.stream().map(RegressionWorkload::name).toList();
+        List<String> known =
+                RegressionWorkload.ALL.stream().map(RegressionWorkload::name).toList();
         for (String name : names) {
             if (!known.contains(name)) {
                 throw usage("unknown family " + name + "; the families are " + known);
             }
         }
         return RegressionWorkload.ALL.stream()
-                .filter(each -> names.isEmpty() ? full || each.setup() == TrialServerSetup.MEMORY : names.contains(each.name()))
+                .filter(each ->
+                        names.isEmpty() ? full || each.setup() == TrialServerSetup.MEMORY : names.contains(each.name()))
                 .toList();
     }
 
@@ -195,7 +202,8 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         Map<String, String> versions = new TreeMap<>();
         Set<String> seen = new HashSet<>();
         for (RegressionWorkload family : settings.isEmpty() ? families : List.<RegressionWorkload>of()) {
-            for (RegressionWorkload.BaselinePeer rival : full ? family.rivals() : family.rivals().subList(0, 1)) {
+            for (RegressionWorkload.BaselinePeer rival :
+                    full ? family.rivals() : family.rivals().subList(0, 1)) {
                 if (!seen.add(rival.name())) {
                     continue;
                 }
@@ -210,7 +218,8 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         return versions;
     }
 
-    private ReferenceBuilds.Build other(Path home, ChildProcessRegistry children) throws IOException, InterruptedException {
+    private ReferenceBuilds.Build other(Path home, ChildProcessRegistry children)
+            throws IOException, InterruptedException {
         return againstHome != null
                 ? new ReferenceBuilds.Build(againstHome.toAbsolutePath(), againstHome.toString())
                 : new ReferenceBuilds(home, children, progress()).of(Optional.ofNullable(against));
@@ -248,9 +257,13 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         }
     }
 
-    private List<RegressionVerdict> measure(RegressionTrial trial, List<RegressionWorkload> families, Function<RegressionWorkload, RegressionVerdict> empty)
+    private List<RegressionVerdict> measure(
+            RegressionTrial trial,
+            List<RegressionWorkload> families,
+            Function<RegressionWorkload, RegressionVerdict> empty)
             throws InterruptedException {
-        List<RegressionVerdict> verdicts = new ArrayList<>(families.stream().map(empty).toList());
+        List<RegressionVerdict> verdicts =
+                new ArrayList<>(families.stream().map(empty).toList());
         for (int run = 1; run <= runs; run++) {
             List<String> open = verdicts.stream()
                     .filter(each -> update || each.isOpen())

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  *
  * @param against the name of the other build
  */
-record RegressionReport(String suite, String against, MachineInfo machine, List<RegressionVerdict> verdicts, List<String> notes) {
+record RegressionReport(
+        String suite, String against, MachineInfo machine, List<RegressionVerdict> verdicts, List<String> notes) {
     /** The exit code if no family could be compared with another build. */
     static final int NOT_COMPARED = 5;
 
@@ -47,7 +48,9 @@ record RegressionReport(String suite, String against, MachineInfo machine, List<
     private String title() {
         String result = exitCode() == NOT_COMPARED
                 ? "not compared"
-                : severity() == RegressionSeverity.FINE ? "no regression" : severity().label();
+                : severity() == RegressionSeverity.FINE
+                        ? "no regression"
+                        : severity().label();
         return "Regression guard, " + suite + " suite: " + result;
     }
 
@@ -131,7 +134,8 @@ record RegressionReport(String suite, String against, MachineInfo machine, List<
         return median.isPresent() ? number(median.getAsDouble()) : "–";
     }
 
-    private static String factors(List<PairedRun.Result> results, Function<PairedRun.Result, CostRatioEstimate> measure) {
+    private static String factors(
+            List<PairedRun.Result> results, Function<PairedRun.Result, CostRatioEstimate> measure) {
         return results.stream().map(measure).map(RegressionReport::show).collect(Collectors.joining(", "));
     }
 
@@ -183,7 +187,8 @@ record RegressionReport(String suite, String against, MachineInfo machine, List<
                 node.set("time", JSON.valueToTree(builds.time()));
                 node.set("peers", JSON.valueToTree(rivals));
             }
-            case TrialResult.Failed(boolean ours, String reason) -> node.put(ours ? "failed" : "other_build_failed", reason);
+            case TrialResult.Failed(boolean ours, String reason) ->
+                node.put(ours ? "failed" : "other_build_failed", reason);
         }
     }
 

@@ -80,7 +80,8 @@ final class RegressionTrial {
         return runs;
     }
 
-    private void run(TrialServerSetup setup, List<RegressionWorkload> families, Map<String, TrialResult> runs) throws InterruptedException {
+    private void run(TrialServerSetup setup, List<RegressionWorkload> families, Map<String, TrialResult> runs)
+            throws InterruptedException {
         try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).closedAtExit()) {
             Running now = launch(children, setup.source(children, plan.now(), plan.settings()), setup);
             Running before =
@@ -137,7 +138,8 @@ final class RegressionTrial {
                 FixedWorkLoadGenerator theirs = ofOther(() -> family.load().open(before.server()))) {
             PairedRun.Side side = new PairedRun.Side(ours.slice(), now.cpu()::read);
             // It is read first, so a kernel without CPU times is no failure of this build either.
-            PairedRun.Side other = new PairedRun.Side(() -> ofOther(theirs.slice()::run), () -> ofOther(before.cpu()::read));
+            PairedRun.Side other =
+                    new PairedRun.Side(() -> ofOther(theirs.slice()::run), () -> ofOther(before.cpu()::read));
             PairedRun.Result builds = new PairedRun(other, side, System::nanoTime).compare(pace);
             Map<String, CostRatioEstimate> rivals = new TreeMap<>();
             for (RegressionWorkload.BaselinePeer rival : family.rivals()) {
@@ -150,7 +152,11 @@ final class RegressionTrial {
     }
 
     /** Empty if the rival fails, because the comparison of the builds is valid without it. */
-    private Optional<CostRatioEstimate> beside(ChildProcessRegistry children, RegressionWorkload family, RegressionWorkload.BaselinePeer rival, PairedRun.Side ours)
+    private Optional<CostRatioEstimate> beside(
+            ChildProcessRegistry children,
+            RegressionWorkload family,
+            RegressionWorkload.BaselinePeer rival,
+            PairedRun.Side ours)
             throws InterruptedException {
         try {
             Running running = launch(
@@ -160,7 +166,8 @@ final class RegressionTrial {
                     .ready();
             try (BenchServer server = running.server();
                     FixedWorkLoadGenerator load = rival.load().open(server)) {
-                PairedRun pairedRun = new PairedRun(new PairedRun.Side(load.slice(), running.cpu()::read), ours, System::nanoTime);
+                PairedRun pairedRun =
+                        new PairedRun(new PairedRun.Side(load.slice(), running.cpu()::read), ours, System::nanoTime);
                 return Optional.of(pairedRun.window(plan.pace().forRivals()).cpu());
             }
         } catch (IOException | RuntimeException e) {

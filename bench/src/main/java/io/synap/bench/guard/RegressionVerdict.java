@@ -29,10 +29,12 @@ record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Doub
     record Rules(int runsMax, RegressionSeverity slowdownMax, RegressionSeverity driftMax) {}
 
     /** One way to look at a run; empty if the run does not have it. */
-    private record Measure(Function<TrialResult.Measured, Optional<CostRatioEstimate>> estimate, RegressionSeverity max) {}
+    private record Measure(
+            Function<TrialResult.Measured, Optional<CostRatioEstimate>> estimate, RegressionSeverity max) {}
 
     RegressionVerdict with(TrialResult run) {
-        return new RegressionVerdict(family, Stream.concat(runs.stream(), Stream.of(run)).toList(), stored, rules);
+        return new RegressionVerdict(
+                family, Stream.concat(runs.stream(), Stream.of(run)).toList(), stored, rules);
     }
 
     List<TrialResult.Measured> measured() {
@@ -55,7 +57,8 @@ record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Doub
 
     private boolean isOpen(Measure measure) {
         List<CostRatioEstimate> estimates = estimates(measure);
-        if (measure.max().compareTo(RegressionSeverity.FAILURE) < 0 || estimates.stream().noneMatch(CostRatioEstimate::isSuspect)) {
+        if (measure.max().compareTo(RegressionSeverity.FAILURE) < 0
+                || estimates.stream().noneMatch(CostRatioEstimate::isSuspect)) {
             return false;
         }
         Map<RegressionSeverity, Long> votes =
@@ -86,8 +89,8 @@ record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Doub
                             all.computeIfAbsent(name, _ -> new ArrayList<>()).add(ratio.factor()));
         }
         Map<String, Double> medians = new TreeMap<>();
-        all.forEach(
-                (name, ratios) -> medians.put(name, new SampleSeries(ratios).median().orElseThrow()));
+        all.forEach((name, ratios) ->
+                medians.put(name, new SampleSeries(ratios).median().orElseThrow()));
         return medians;
     }
 

@@ -14,7 +14,12 @@ import java.util.List;
  * @param timeFactor by how much the times of a {@link MeasurementDurations} are multiplied, for long slices or much code to compile
  * @param rivals the servers for the baseline; Redis is the first
  */
-record RegressionWorkload(String name, TrialServerSetup setup, FixedWorkLoadGenerator.Opener load, int timeFactor, List<BaselinePeer> rivals) {
+record RegressionWorkload(
+        String name,
+        TrialServerSetup setup,
+        FixedWorkLoadGenerator.Opener load,
+        int timeFactor,
+        List<BaselinePeer> rivals) {
     private static final int SET_PERCENT = 20;
 
     /**
@@ -29,11 +34,15 @@ record RegressionWorkload(String name, TrialServerSetup setup, FixedWorkLoadGene
     }
 
     /** Where Redis has no counterpart of a load, its SET and GET are the unit. */
-    private static final BaselinePeer REDIS_KEYS = new BaselinePeer(RedisLauncher.NAME, LoadGeneratorFactory.keys(SET_PERCENT), false);
+    private static final BaselinePeer REDIS_KEYS =
+            new BaselinePeer(RedisLauncher.NAME, LoadGeneratorFactory.keys(SET_PERCENT), false);
 
     static final List<RegressionWorkload> ALL = List.of(
             inMemory("kv", LoadGeneratorFactory.keys(SET_PERCENT), redis(LoadGeneratorFactory.keys(SET_PERCENT))),
-            inMemory("queue", LoadGeneratorFactory.queue(new SynapQueueClient()), redis(LoadGeneratorFactory.queue(new RedisListClient()))),
+            inMemory(
+                    "queue",
+                    LoadGeneratorFactory.queue(new SynapQueueClient()),
+                    redis(LoadGeneratorFactory.queue(new RedisListClient()))),
             inMemory("stream", LoadGeneratorFactory::stream, redis(LoadGeneratorFactory::stream)),
             inMemory(
                     "pubsub",
@@ -42,25 +51,40 @@ record RegressionWorkload(String name, TrialServerSetup setup, FixedWorkLoadGene
                     new BaselinePeer("nats", LoadGeneratorFactory.fanout(new NatsDialect()))),
             inMemory("http", LoadGeneratorFactory::http, REDIS_KEYS),
             inMemory("ws", LoadGeneratorFactory::webSocket, REDIS_KEYS),
-            new RegressionWorkload("logs", TrialServerSetup.MEMORY, LogIngestLoad.until("synap_logs_processed_lines_total"), 2, List.of(REDIS_KEYS)),
-            new RegressionWorkload("persistence", TrialServerSetup.DURABLE, LoadGeneratorFactory.keys(100), 1, List.of(redis(LoadGeneratorFactory.keys(100)))),
+            new RegressionWorkload(
+                    "logs",
+                    TrialServerSetup.MEMORY,
+                    LogIngestLoad.until("synap_logs_processed_lines_total"),
+                    2,
+                    List.of(REDIS_KEYS)),
+            new RegressionWorkload(
+                    "persistence",
+                    TrialServerSetup.DURABLE,
+                    LoadGeneratorFactory.keys(100),
+                    1,
+                    List.of(redis(LoadGeneratorFactory.keys(100)))),
             new RegressionWorkload(
                     "cluster",
                     TrialServerSetup.CLUSTER,
                     LoadGeneratorFactory.writes(KeyWriteClient.resp()),
                     3,
-                    List.of(redis(LoadGeneratorFactory.writes(KeyWriteClient.resp())), new BaselinePeer("etcd", LoadGeneratorFactory.writes(KeyWriteClient.etcd())))));
+                    List.of(
+                            redis(LoadGeneratorFactory.writes(KeyWriteClient.resp())),
+                            new BaselinePeer("etcd", LoadGeneratorFactory.writes(KeyWriteClient.etcd())))));
 
     /** A busy machine slows different loads by different factors, so their ratio counts less than that of equal loads. */
     RegressionVerdict.Rules rules(RegressionVerdict.Rules ofSuite) {
         if (rivals.stream().allMatch(BaselinePeer::alike)) {
             return ofSuite;
         }
-        RegressionSeverity driftMax = ofSuite.driftMax().compareTo(RegressionSeverity.WARNING) > 0 ? RegressionSeverity.WARNING : RegressionSeverity.FINE;
+        RegressionSeverity driftMax = ofSuite.driftMax().compareTo(RegressionSeverity.WARNING) > 0
+                ? RegressionSeverity.WARNING
+                : RegressionSeverity.FINE;
         return new RegressionVerdict.Rules(ofSuite.runsMax(), ofSuite.slowdownMax(), driftMax);
     }
 
-    private static RegressionWorkload inMemory(String name, FixedWorkLoadGenerator.Opener load, BaselinePeer... rivals) {
+    private static RegressionWorkload inMemory(
+            String name, FixedWorkLoadGenerator.Opener load, BaselinePeer... rivals) {
         return new RegressionWorkload(name, TrialServerSetup.MEMORY, load, 1, List.of(rivals));
     }
 

@@ -1,9 +1,9 @@
 package io.synap.bench.guard;
 
-import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.ComparedServerSelection;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.ComparedServerSelection;
+import io.synap.bench.server.LaunchOptions;
+import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapClusterLauncher;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.ChildProcessRegistry;
@@ -34,7 +34,9 @@ enum TrialServerSetup {
     /** The settings from the command line come last, so they win. */
     BenchServerProvider source(ChildProcessRegistry children, Path home, List<String> asked) {
         List<String> all = Stream.concat(settings.stream(), asked.stream()).toList();
-        return this == CLUSTER ? new SynapClusterLauncher(children, home, all, MEMBERS) : new SynapLauncher(children, home, all);
+        return this == CLUSTER
+                ? new SynapClusterLauncher(children, home, all, MEMBERS)
+                : new SynapLauncher(children, home, all);
     }
 
     /** Empty if the peer is not installed. */

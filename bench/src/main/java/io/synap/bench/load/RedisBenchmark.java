@@ -1,8 +1,8 @@
 package io.synap.bench.load;
 
 import io.synap.bench.system.ChildProcessRegistry;
-import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ExecutableFinder;
+import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +37,9 @@ public final class RedisBenchmark {
 
     /** Why it cannot be used on this machine; empty if it can. */
     public static Optional<String> obstacle() {
-        return ExecutableFinder.installed("redis-benchmark") ? Optional.empty() : Optional.of("redis-benchmark is not installed");
+        return ExecutableFinder.installed("redis-benchmark")
+                ? Optional.empty()
+                : Optional.of("redis-benchmark is not installed");
     }
 
     /** Operations per second of one run; {@code operation} is {@code SET} or {@code GET}. */

@@ -96,7 +96,8 @@ public final class RespClient implements AutoCloseable {
         }
         byte[] bytes = new byte[length + 2];
         in.readFully(bytes);
-        return new ControlCommandReply(ControlCommandReply.Kind.TEXT, new String(bytes, 0, length, StandardCharsets.ISO_8859_1));
+        return new ControlCommandReply(
+                ControlCommandReply.Kind.TEXT, new String(bytes, 0, length, StandardCharsets.ISO_8859_1));
     }
 
     private String readLine() throws IOException {

@@ -1,8 +1,8 @@
 package io.synap.bench.pubsub;
 
+import io.synap.bench.system.CpuTimeSample;
 import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ServerCpuClock;
-import io.synap.bench.system.CpuTimeSample;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -31,7 +31,12 @@ public final class FanoutLoadGenerator {
      * too far behind
      */
     public record Plan(
-            PubSubTopology subject, int subscribers, int pipeline, long aheadBytesMax, Duration warmUp, Duration measured) {}
+            PubSubTopology subject,
+            int subscribers,
+            int pipeline,
+            long aheadBytesMax,
+            Duration warmUp,
+            Duration measured) {}
 
     /**
      * The results.
@@ -62,7 +67,8 @@ public final class FanoutLoadGenerator {
 
     /** Runs the load; may be called once. */
     public Outcome run() throws IOException, InterruptedException {
-        EncodedPubSubTraffic wire = new EncodedPubSubTraffic(dialect, plan.subject(), plan.pipeline(), plan.subscribers());
+        EncodedPubSubTraffic wire =
+                new EncodedPubSubTraffic(dialect, plan.subject(), plan.pipeline(), plan.subscribers());
         try (ExecutorService threads = Executors.newFixedThreadPool(2);
                 FanoutSubscribers receivers = new FanoutSubscribers(wire)) {
             for (int i = 0; i < plan.subscribers(); i++) {
@@ -77,7 +83,10 @@ public final class FanoutLoadGenerator {
     }
 
     private Outcome measured(
-            FanoutPublisher sender, CompletableFuture<Void> sending, FanoutSubscribers receivers, CompletableFuture<Void> receiving)
+            FanoutPublisher sender,
+            CompletableFuture<Void> sending,
+            FanoutSubscribers receivers,
+            CompletableFuture<Void> receiving)
             throws IOException, InterruptedException {
         pass(plan.warmUp());
         long receivedBefore = receivers.received();

@@ -58,7 +58,8 @@ public record BenchmarkMetric(
         if (value.isEmpty()) {
             return Mark.NOT_JUDGED;
         }
-        boolean reached = better == MetricDirection.HIGHER ? value.getAsDouble() >= bound : value.getAsDouble() <= bound;
+        boolean reached =
+                better == MetricDirection.HIGHER ? value.getAsDouble() >= bound : value.getAsDouble() <= bound;
         return reached ? Mark.PASS : Mark.MISS;
     }
 }

@@ -86,8 +86,8 @@ public final class BenchmarkReport {
     public void writeManual(Path folder) throws IOException {
         for (BenchmarkSuite suite : suites.keySet()) {
             only(suite)
-                    .writeMarkdown(
-                            folder.resolve(suite == BenchmarkSuite.KV ? "benchmarks.md" : "benchmarks-" + suite.id() + ".md"));
+                    .writeMarkdown(folder.resolve(
+                            suite == BenchmarkSuite.KV ? "benchmarks.md" : "benchmarks-" + suite.id() + ".md"));
         }
     }
 

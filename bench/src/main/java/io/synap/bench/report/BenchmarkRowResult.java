@@ -8,7 +8,11 @@ public sealed interface BenchmarkRowResult {
 
     /** The metrics, all checked, and notes for the reader. */
     record Measured(
-            String row, List<BenchmarkMetric> figures, List<String> notes, List<LineChartData> curves, List<ResourceFootprint> footprints)
+            String row,
+            List<BenchmarkMetric> figures,
+            List<String> notes,
+            List<LineChartData> curves,
+            List<ResourceFootprint> footprints)
             implements BenchmarkRowResult {
         public Measured(String row, List<BenchmarkMetric> figures, List<String> notes) {
             this(row, figures, notes, List.of());

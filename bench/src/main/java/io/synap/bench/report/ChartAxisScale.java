@@ -18,7 +18,8 @@ record ChartAxisScale(List<Double> marks, boolean logarithmic) {
     static ChartAxisScale of(DoubleSummaryStatistics values, boolean logarithmic) {
         double min = values.getCount() == 0 ? 1 : values.getMin();
         double max = values.getCount() == 0 ? 1 : values.getMax();
-        return new ChartAxisScale(logarithmic ? powers(min, max) : steps(Math.min(0, min), Math.max(0, max)), logarithmic);
+        return new ChartAxisScale(
+                logarithmic ? powers(min, max) : steps(Math.min(0, min), Math.max(0, max)), logarithmic);
     }
 
     /** Powers of ten; for a short range also their doubles and halves. */

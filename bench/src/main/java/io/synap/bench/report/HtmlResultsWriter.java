@@ -92,7 +92,9 @@ final class HtmlResultsWriter {
                 .forEach(note ->
                         html.append("<p class=\"note\">").append(escape(note)).append("</p>\n"));
         for (LineChartData curve : row.curves()) {
-            table(html.append(SvgLineChart.render(curve)).append("<details><summary>Points</summary>"), ResultTable.of(curve));
+            table(
+                    html.append(SvgLineChart.render(curve)).append("<details><summary>Points</summary>"),
+                    ResultTable.of(curve));
             html.append("</details>\n");
         }
         table(html, ResultTable.of(row.footprints()));

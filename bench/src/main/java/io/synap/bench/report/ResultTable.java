@@ -23,8 +23,8 @@ record ResultTable(int textColumns, List<String> header, List<List<String>> line
         List<List<String>> lines = new ArrayList<>();
         for (LineChartData.Line line : curve.lines()) {
             line.points()
-                    .forEach(point ->
-                            lines.add(List.of(line.server(), NumberFormatter.show(point.x()), NumberFormatter.show(point.y()))));
+                    .forEach(point -> lines.add(
+                            List.of(line.server(), NumberFormatter.show(point.x()), NumberFormatter.show(point.y()))));
         }
         return new ResultTable(1, List.of("server", curve.x().label(), curve.y().label()), lines);
     }

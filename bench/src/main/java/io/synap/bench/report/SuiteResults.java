@@ -20,12 +20,15 @@ public record SuiteResults(MachineInfo machine, String command, List<BenchmarkRo
 
     public Stream<BenchmarkMetric> figures() {
         return rows.stream()
-                .flatMap(row -> row instanceof BenchmarkRowResult.Measured measured ? measured.figures().stream() : Stream.of());
+                .flatMap(row -> row instanceof BenchmarkRowResult.Measured measured
+                        ? measured.figures().stream()
+                        : Stream.of());
     }
 
     Stream<LineChartData> curves() {
         return rows.stream()
-                .flatMap(row -> row instanceof BenchmarkRowResult.Measured measured ? measured.curves().stream() : Stream.of());
+                .flatMap(row ->
+                        row instanceof BenchmarkRowResult.Measured measured ? measured.curves().stream() : Stream.of());
     }
 
     /** What was measured, as the beginning of a sentence. */

@@ -88,7 +88,13 @@ public final class SvgBarChart {
     }
 
     private static void panel(
-            StringBuilder svg, int left, int top, String title, String kind, ResultColumns columns, List<BenchmarkMetric> figures) {
+            StringBuilder svg,
+            int left,
+            int top,
+            String title,
+            String kind,
+            ResultColumns columns,
+            List<BenchmarkMetric> figures) {
         if (figures.isEmpty()) {
             return;
         }

@@ -25,10 +25,11 @@ record ApiBenchmark(String name, Script script) implements BenchmarkRow {
     @Override
     public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         List<Path> folders = new ArrayList<>();
-        try (ServersUnderTest serversUnderTest = stage.start(List.of(stage.ours()), PersistenceMode.EVERYSEC, options -> {
-            folders.add(options.dataFolder());
-            return options;
-        })) {
+        try (ServersUnderTest serversUnderTest =
+                stage.start(List.of(stage.ours()), PersistenceMode.EVERYSEC, options -> {
+                    folders.add(options.dataFolder());
+                    return options;
+                })) {
             ApiBenchmarkContext run = new ApiBenchmarkContext(stage, serversUnderTest.ours(), folders.getFirst());
             script.run(run);
             return new BenchmarkRowResult.Measured(name, run.figures(), List.of());

@@ -31,7 +31,8 @@ final class ApiBenchmarkScripts {
         BenchHttpClient api = run.api();
         int lines = run.count(FILE_LINES);
         long now = System.currentTimeMillis();
-        String text = new LogLineGenerator(1).text(lines, now - Duration.ofHours(1).toMillis(), now);
+        String text =
+                new LogLineGenerator(1).text(lines, now - Duration.ofHours(1).toMillis(), now);
         String size = grouped(lines) + " lines";
         AtomicInteger projects = new AtomicInteger();
         run.time("logs.file.upload", "upload and mining of " + size, () -> {
@@ -52,7 +53,8 @@ final class ApiBenchmarkScripts {
             }
         });
         run.time("logs.file.repeated", "a repeated request for it", () -> {
-            ApiBenchmarkContext.require(api.post(analyses, request + "}").path("cached").asBoolean(), "the result was not stored");
+            ApiBenchmarkContext.require(
+                    api.post(analyses, request + "}").path("cached").asBoolean(), "the result was not stored");
         });
         String id = api.post(analyses, request + "}").path("id").asText();
         run.timeGet("logs.file.result", "its stored result", analyses + "/" + id, "/result");
@@ -75,7 +77,8 @@ final class ApiBenchmarkScripts {
 
     private static String upload(ApiBenchmarkContext run, String project, String text) throws IOException {
         JsonNode file = run.api().post(project + "/files?wait=true&name=app.log", text);
-        ApiBenchmarkContext.require(file.path("status").asText().equals("completed"), "the file was not mined: " + file);
+        ApiBenchmarkContext.require(
+                file.path("status").asText().equals("completed"), "the file was not mined: " + file);
         return file.path("id").asText();
     }
 
@@ -146,7 +149,8 @@ final class ApiBenchmarkScripts {
         BenchHttpClient api = run.api();
         api.post("/api/v1/jobs", "{\"type\":\"mail\",\"handler\":\"worker\"}");
         String queue = "/api/v1/queues/" + BenchHttpClient.encoded("{logs}:jobs:mail");
-        ApiBenchmarkContext.Numbered publish = number -> api.post("/api/v1/jobs/mail/run", "{\"payload\":" + number + "}");
+        ApiBenchmarkContext.Numbered publish =
+                number -> api.post("/api/v1/jobs/mail/run", "{\"payload\":" + number + "}");
         ApiBenchmarkContext.Numbered work = _ -> {
             JsonNode receipt =
                     api.post(queue + "/receive", "{\"wait_ms\":5000}").findPath("receipt");
@@ -183,7 +187,8 @@ final class ApiBenchmarkScripts {
         var _ = upload(run, project, unlikeLines(patterns));
         double cpu = run.usage().since(before).serverMicrosEach(patterns);
         long found = api.get(project + "/streaming/stats").path("patterns").asLong();
-        ApiBenchmarkContext.require(found > patterns / 2, patterns + " different lines have only " + found + " patterns");
+        ApiBenchmarkContext.require(
+                found > patterns / 2, patterns + " different lines have only " + found + " patterns");
         run.add("lists.pattern.cpu", "a line with a pattern of its own, just after the start", "µs CPU/line", cpu);
         run.add(
                 "lists.pattern.heap",

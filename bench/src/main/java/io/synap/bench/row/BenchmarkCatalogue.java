@@ -34,7 +34,8 @@ public final class BenchmarkCatalogue {
                         "aof",
                         PersistenceMode.EVERYSEC,
                         List.of(new ThroughputBenchmark.Work("SET", 16), new ThroughputBenchmark.Work("SET", 64))),
-                new ThroughputBenchmark("always", PersistenceMode.ALWAYS, List.of(new ThroughputBenchmark.Work("SET", 1))),
+                new ThroughputBenchmark(
+                        "always", PersistenceMode.ALWAYS, List.of(new ThroughputBenchmark.Work("SET", 1))),
                 new KeyMemoryBenchmark(),
                 new KvStoresBenchmark(stores),
                 LatencyBenchmark.KEYS));
@@ -53,7 +54,8 @@ public final class BenchmarkCatalogue {
 
     /** The rows of {@code bench queue}; the first target is Synap. */
     public static Map<String, BenchmarkRow> queue(List<BenchmarkTarget> entrants) {
-        List<BenchmarkTarget> synced = entrants.stream().filter(BenchmarkTarget::syncs).toList();
+        List<BenchmarkTarget> synced =
+                entrants.stream().filter(BenchmarkTarget::syncs).toList();
         return byName(List.of(
                 new BrokerThroughputBenchmark(
                         new BrokerThroughputBenchmark.Spec(
@@ -117,9 +119,12 @@ public final class BenchmarkCatalogue {
     /** The rows of {@code bench pubsub}; the first side is Synap. */
     public static Map<String, BenchmarkRow> pubsub(List<FanoutBenchmark.Side> sides) {
         return byName(List.of(
-                new FanoutBenchmark(new FanoutBenchmark.Spec("resp-1", "1 subscriber", PubSubTopology.oneChannel(), 1), sides),
                 new FanoutBenchmark(
-                        new FanoutBenchmark.Spec("resp-10", FANOUT + " subscribers", PubSubTopology.oneChannel(), FANOUT), sides),
+                        new FanoutBenchmark.Spec("resp-1", "1 subscriber", PubSubTopology.oneChannel(), 1), sides),
+                new FanoutBenchmark(
+                        new FanoutBenchmark.Spec(
+                                "resp-10", FANOUT + " subscribers", PubSubTopology.oneChannel(), FANOUT),
+                        sides),
                 new FanoutBenchmark(
                         new FanoutBenchmark.Spec(
                                 "patterns",
@@ -129,7 +134,10 @@ public final class BenchmarkCatalogue {
                         sides),
                 new FanoutBenchmark(
                         new FanoutBenchmark.Spec(
-                                "many-channels", "10,000 channels on a connection", PubSubTopology.channels(CHANNELS), 1),
+                                "many-channels",
+                                "10,000 channels on a connection",
+                                PubSubTopology.channels(CHANNELS),
+                                1),
                         sides)));
     }
 
@@ -174,7 +182,8 @@ public final class BenchmarkCatalogue {
 
     /** The rows of {@code bench replica}. */
     public static Map<String, BenchmarkRow> replica() {
-        return withRowsOf(byName(List.of(new ReplicationLagBenchmark(), new ReplicationOverheadBenchmark())), List.of(sync()));
+        return withRowsOf(
+                byName(List.of(new ReplicationLagBenchmark(), new ReplicationOverheadBenchmark())), List.of(sync()));
     }
 
     /** The rows of {@code bench sync}. */
@@ -214,7 +223,8 @@ public final class BenchmarkCatalogue {
     }
 
     /** Adds the rows of other suites whose names are free. */
-    private static Map<String, BenchmarkRow> withRowsOf(Map<String, BenchmarkRow> rows, List<Map<String, BenchmarkRow>> suites) {
+    private static Map<String, BenchmarkRow> withRowsOf(
+            Map<String, BenchmarkRow> rows, List<Map<String, BenchmarkRow>> suites) {
         suites.forEach(suite -> suite.forEach((name, row) -> rows.putIfAbsent(name, new OptInBenchmark(row))));
         return rows;
     }

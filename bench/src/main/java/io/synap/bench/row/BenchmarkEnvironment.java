@@ -2,9 +2,9 @@ package io.synap.bench.row;
 
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
-import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -35,7 +35,11 @@ public final class BenchmarkEnvironment {
     private Optional<String> turn = Optional.empty();
 
     public BenchmarkEnvironment(
-            ChildProcessRegistry children, BenchServerProvider ours, List<BenchServerProvider> theirs, WorkloadSettings settings, PrintWriter progress) {
+            ChildProcessRegistry children,
+            BenchServerProvider ours,
+            List<BenchServerProvider> theirs,
+            WorkloadSettings settings,
+            PrintWriter progress) {
         this.children = children;
         this.ours = ours;
         this.theirs = List.copyOf(theirs);
@@ -49,7 +53,8 @@ public final class BenchmarkEnvironment {
         BenchmarkRowResult.Measured result = row.measure(this);
         List<String> notes = Stream.concat(result.notes().stream(), footprints.notes().stream())
                 .toList();
-        return new BenchmarkRowResult.Measured(result.row(), result.figures(), notes, result.curves(), footprints.all());
+        return new BenchmarkRowResult.Measured(
+                result.row(), result.figures(), notes, result.curves(), footprints.all());
     }
 
     ChildProcessRegistry children() {
@@ -123,7 +128,8 @@ public final class BenchmarkEnvironment {
         return start(sources(), persistence, UnaryOperator.identity());
     }
 
-    ServersUnderTest start(List<BenchServerProvider> sources, PersistenceMode persistence, UnaryOperator<LaunchOptions> adjust)
+    ServersUnderTest start(
+            List<BenchServerProvider> sources, PersistenceMode persistence, UnaryOperator<LaunchOptions> adjust)
             throws IOException, InterruptedException {
         ServersUnderTest serversUnderTest = new ServersUnderTest(children);
         try {

@@ -1,8 +1,8 @@
 package io.synap.bench.row;
 
-import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.ControlCommandReply;
 import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
@@ -40,7 +40,8 @@ final class BenchmarkSanityChecks {
         SplittableRandom random = new SplittableRandom(7);
         try (RespClient client = server.connect()) {
             for (int i = 0; i < SAMPLED_KEYS; i++) {
-                ControlCommandReply value = client.call("GET", LoadRequestEncoder.keyName(random.nextLong(RedisBenchmark.KEY_SPACE)));
+                ControlCommandReply value =
+                        client.call("GET", LoadRequestEncoder.keyName(random.nextLong(RedisBenchmark.KEY_SPACE)));
                 if (value.isError() || value.isNil() || value.text().length() != LoadRequestEncoder.VALUE_BYTES) {
                     throw new MeasurementException(server.name() + " answered a GET with: " + value.text());
                 }
@@ -66,7 +67,8 @@ final class BenchmarkSanityChecks {
             for (int i = 0; i < SAMPLED_KEYS; i++) {
                 long key = random.nextLong(count);
                 if (!client.text("GET", LoadRequestEncoder.keyName(key)).equals(requests.valueOf(key))) {
-                    throw new MeasurementException(server.name() + " has a wrong value at " + LoadRequestEncoder.keyName(key));
+                    throw new MeasurementException(
+                            server.name() + " has a wrong value at " + LoadRequestEncoder.keyName(key));
                 }
             }
         }

@@ -1,10 +1,10 @@
 package io.synap.bench.row;
 
-import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.broker.BrokerLoadGenerator;
-import io.synap.bench.report.MetricDirection;
+import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.time.Duration;
@@ -99,11 +99,13 @@ final class BrokerThroughputBenchmark implements BenchmarkRow {
         }
     }
 
-    private BrokerLoadGenerator.Outcome flow(BenchmarkTarget.Running one, Duration measured) throws IOException, InterruptedException {
+    private BrokerLoadGenerator.Outcome flow(BenchmarkTarget.Running one, Duration measured)
+            throws IOException, InterruptedException {
         String object = one.object(spec.name());
         int port = one.server().port();
         long backlogMax = 8L * spec.batch() * Math.max(spec.publishers(), spec.takers());
-        BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(spec.publishers(), spec.takers(), spec.batch(), backlogMax, LEAD, measured);
+        BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(
+                spec.publishers(), spec.takers(), spec.batch(), backlogMax, LEAD, measured);
         BrokerLoadGenerator.Outcome outcome = new BrokerLoadGenerator(
                         plan,
                         () -> one.client().publisher(port, object),
@@ -144,7 +146,8 @@ final class BrokerThroughputBenchmark implements BenchmarkRow {
         List<String> peers = BenchmarkTarget.peers(entrants);
         String confirm = spec.batch() == 1 ? "confirm" : "confirm of " + spec.batch();
         List<BenchmarkMetric> figures = new ArrayList<>();
-        figures.addAll(samples.beside(peers, id("throughput"), spec.title(), spec.item() + "/s", MetricDirection.HIGHER));
+        figures.addAll(
+                samples.beside(peers, id("throughput"), spec.title(), spec.item() + "/s", MetricDirection.HIGHER));
         figures.addAll(samples.beside(peers, id("cpu"), spec.title(), "µs CPU/" + spec.item(), MetricDirection.LOWER));
         if (spec.publishers() > 0) {
             figures.addAll(samples.beside(peers, id("confirm.p50"), confirm + ", p50", "ms", MetricDirection.LOWER));

@@ -3,9 +3,9 @@ package io.synap.bench.row;
 import io.synap.bench.client.KvClientDriver;
 import io.synap.bench.client.LettuceDriver;
 import io.synap.bench.client.PipelinedCallLoad;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
@@ -74,13 +74,15 @@ public final class ClientLibraryBenchmark implements BenchmarkRow {
         try (KvClientDriver driver = side.opener().open(server.httpPort(), server.port())) {
             long calls = stage.settings().count(CALLS);
             for (boolean writes : new boolean[] {true, false}) {
-                PipelinedCallLoad load = new PipelinedCallLoad(new PipelinedCallLoad.Plan(writes, KEYS, WINDOW), driver);
+                PipelinedCallLoad load =
+                        new PipelinedCallLoad(new PipelinedCallLoad.Plan(writes, KEYS, WINDOW), driver);
                 PipelinedCallLoad.Outcome outcome = load.run(calls, server::cpuMicros);
                 if (kept) {
                     keep(stage, side, writes ? "set" : "get", outcome);
                 }
             }
-            double single = new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, KEYS, 1), driver).oneByOne(SINGLE_CALLS);
+            double single =
+                    new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, KEYS, 1), driver).oneByOne(SINGLE_CALLS);
             if (kept) {
                 samples.add(side.name(), PREFIX + "single.time", single);
                 stage.say(String.format(Locale.ROOT, "%-16s one by one %.1f µs", side.name(), single));
@@ -107,9 +109,12 @@ public final class ClientLibraryBenchmark implements BenchmarkRow {
         List<BenchmarkMetric> figures = new ArrayList<>();
         for (String call : List.of("set", "get")) {
             String title = call.toUpperCase(Locale.ROOT) + ", pipelined";
-            figures.addAll(samples.beside(peers, PREFIX + call + ".throughput", title, "ops/s", MetricDirection.HIGHER));
-            figures.addAll(samples.beside(peers, PREFIX + call + ".client", title, "µs client CPU/op", MetricDirection.LOWER));
-            figures.addAll(samples.beside(peers, PREFIX + call + ".server", title, "µs server CPU/op", MetricDirection.LOWER));
+            figures.addAll(
+                    samples.beside(peers, PREFIX + call + ".throughput", title, "ops/s", MetricDirection.HIGHER));
+            figures.addAll(
+                    samples.beside(peers, PREFIX + call + ".client", title, "µs client CPU/op", MetricDirection.LOWER));
+            figures.addAll(
+                    samples.beside(peers, PREFIX + call + ".server", title, "µs server CPU/op", MetricDirection.LOWER));
         }
         figures.addAll(samples.beside(peers, PREFIX + "single.time", "GET, one by one", "µs", MetricDirection.LOWER));
         return figures;

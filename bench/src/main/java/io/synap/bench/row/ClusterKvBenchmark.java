@@ -1,13 +1,13 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.TaskMeasurementWindow;
-import io.synap.bench.load.MeasurementWindow;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapLauncher;
@@ -72,16 +72,18 @@ final class ClusterKvBenchmark implements BenchmarkRow {
         }
         List<BenchmarkMetric> figures = new ArrayList<>();
         for (Work work : WORKS) {
-            figures.addAll(
-                    samples.beside(List.of(SINGLE), work.id() + ".throughput", work.title(), "op/s", MetricDirection.HIGHER));
-            figures.addAll(
-                    samples.beside(List.of(SINGLE), work.id() + ".cpu", work.title(), "µs CPU/op", MetricDirection.LOWER));
+            figures.addAll(samples.beside(
+                    List.of(SINGLE), work.id() + ".throughput", work.title(), "op/s", MetricDirection.HIGHER));
+            figures.addAll(samples.beside(
+                    List.of(SINGLE), work.id() + ".cpu", work.title(), "µs CPU/op", MetricDirection.LOWER));
         }
         figures.addAll(samples.beside(List.of(SINGLE), WRITES_P99, "those SETs, p99", "ms", MetricDirection.LOWER));
         return new BenchmarkRowResult.Measured(name(), figures, List.of());
     }
 
-    private static void run(BenchmarkEnvironment stage, BenchServer server, String name, Work work, SampleCollector into) throws IOException {
+    private static void run(
+            BenchmarkEnvironment stage, BenchServer server, String name, Work work, SampleCollector into)
+            throws IOException {
         long count = stage.settings().count(work.count());
         RedisBenchmark driver =
                 new RedisBenchmark(stage.children(), stage.settings().clients());
@@ -106,7 +108,7 @@ final class ClusterKvBenchmark implements BenchmarkRow {
     }
 
     private static OpenLoopGenerator writes(BenchServer server) {
-        return new OpenLoopGenerator(
-                new OpenLoopGenerator.Plan(server.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmark.KEY_SPACE, 100));
+        return new OpenLoopGenerator(new OpenLoopGenerator.Plan(
+                server.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmark.KEY_SPACE, 100));
     }
 }

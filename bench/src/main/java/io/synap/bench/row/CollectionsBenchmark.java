@@ -1,9 +1,9 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.MeasurementException;
@@ -70,7 +70,8 @@ final class CollectionsBenchmark implements BenchmarkRow {
                 // The first round is not counted either.
                 for (int round = 0; round <= stage.settings().rounds(); round++) {
                     for (BenchServer server : stage.turns(round, serversUnderTest.all())) {
-                        run(stage, server, command).keep(stage, round == 0 ? new SampleCollector() : samples, server, id);
+                        run(stage, server, command)
+                                .keep(stage, round == 0 ? new SampleCollector() : samples, server, id);
                     }
                 }
                 String title = command.getFirst() + ", pipeline " + PIPELINE;
@@ -92,7 +93,8 @@ final class CollectionsBenchmark implements BenchmarkRow {
             for (BenchServer server : stage.turns(0, serversUnderTest.all())) {
                 samples.add(server.name(), "collections.memory", server.residentKib() / 1024.0);
             }
-            figures.add(samples.figure("collections.memory", "resident with all of these", "MiB", MetricDirection.LOWER));
+            figures.add(
+                    samples.figure("collections.memory", "resident with all of these", "MiB", MetricDirection.LOWER));
         }
         return new BenchmarkRowResult.Measured(name(), samples.forEachPeer(figures), List.of());
     }

@@ -1,14 +1,14 @@
 package io.synap.bench.row;
 
-import io.synap.bench.pubsub.PubSubDialect;
 import io.synap.bench.pubsub.FanoutLoadGenerator;
+import io.synap.bench.pubsub.PubSubDialect;
 import io.synap.bench.pubsub.PubSubTopology;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,8 +73,8 @@ public final class FanoutBenchmark implements BenchmarkRow {
 
     private FanoutLoadGenerator.Outcome fanout(Side side, BenchServer server, Duration measured)
             throws IOException, InterruptedException {
-        FanoutLoadGenerator.Plan plan =
-                new FanoutLoadGenerator.Plan(spec.subject(), spec.subscribers(), PIPELINE, AHEAD_BYTES_MAX, LEAD, measured);
+        FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(
+                spec.subject(), spec.subscribers(), PIPELINE, AHEAD_BYTES_MAX, LEAD, measured);
         return new FanoutLoadGenerator(plan, side.dialect(), server.port(), server::cpuMicros).run();
     }
 

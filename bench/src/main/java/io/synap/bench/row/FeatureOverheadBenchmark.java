@@ -3,12 +3,12 @@ package io.synap.bench.row;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.WrkRunner;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.CustomSynapLauncher;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapLauncher;
-import io.synap.bench.server.CustomSynapLauncher;
 import io.synap.bench.system.ExecutableFinder;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,7 +29,8 @@ import java.util.function.UnaryOperator;
  *
  * @param programs what it needs; with {@code wrk} the load is HTTP, otherwise the Redis protocol in pipelines of 16
  */
-record FeatureOverheadBenchmark(String name, String title, List<String> programs, Feature feature) implements BenchmarkRow {
+record FeatureOverheadBenchmark(String name, String title, List<String> programs, Feature feature)
+        implements BenchmarkRow {
     private static final String WRK = "wrk";
     private static final String REDIS_BENCHMARK = "redis-benchmark";
     private static final String PLAIN = "plain Synap";
@@ -41,9 +42,11 @@ record FeatureOverheadBenchmark(String name, String title, List<String> programs
     private static final Duration HTTP_WARM_UP = Duration.ofSeconds(45);
 
     static final List<BenchmarkRow> ALL = List.of(
-            new FeatureOverheadBenchmark("tls", "TLS", List.of(REDIS_BENCHMARK, "openssl"), FeatureOverheadBenchmark::tls),
+            new FeatureOverheadBenchmark(
+                    "tls", "TLS", List.of(REDIS_BENCHMARK, "openssl"), FeatureOverheadBenchmark::tls),
             new FeatureOverheadBenchmark("auth", "a login", List.of(REDIS_BENCHMARK), FeatureOverheadBenchmark::auth),
-            new FeatureOverheadBenchmark("rate-limit", "a rate limit", List.of(REDIS_BENCHMARK), FeatureOverheadBenchmark::rateLimit),
+            new FeatureOverheadBenchmark(
+                    "rate-limit", "a rate limit", List.of(REDIS_BENCHMARK), FeatureOverheadBenchmark::rateLimit),
             new FeatureOverheadBenchmark("tracing", "1 % traced", List.of(WRK), FeatureOverheadBenchmark::tracing));
 
     /** Prepares what the feature needs, and calls {@code trial} once. */

@@ -1,11 +1,11 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.TaskMeasurementWindow;
-import io.synap.bench.load.MeasurementWindow;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import java.io.IOException;
@@ -34,8 +34,8 @@ final class FullSyncBenchmark implements BenchmarkRow {
             try (ServersUnderTest started = ReplicaUnderTest.start(stage, List.of(source))) {
                 BenchServer primary = started.ours();
                 ClosedLoopGenerator.load(primary.port(), 0, settings.keys(), LOAD_CONNECTIONS);
-                OpenLoopGenerator.Plan plan =
-                        new OpenLoopGenerator.Plan(primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());
+                OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
+                        primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());
                 // This warms up the server, and lets the disk finish writing the loaded data.
                 var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(settings.steady()));
                 SnapshotRequester.awaitNextSecond(primary);
@@ -54,13 +54,21 @@ final class FullSyncBenchmark implements BenchmarkRow {
                         samples.unguarded("replica.sync.snapshot", "snapshot taken in", "s", MetricDirection.LOWER),
                         samples.ownUnguarded("replica.sync.transfer", "transfer", "MB/s", MetricDirection.HIGHER),
                         samples.unguarded("replica.sync.seconds", "replica answers after", "s", MetricDirection.LOWER),
-                        samples.unguarded("replica.sync.steady", "primary without a copy, p99", "ms", MetricDirection.LOWER),
-                        samples.unguarded("replica.sync.during", "primary during the copy, p99", "ms", MetricDirection.LOWER),
-                        samples.unguarded("replica.sync.stretch", "during / without, p99", "×", MetricDirection.LOWER))),
+                        samples.unguarded(
+                                "replica.sync.steady", "primary without a copy, p99", "ms", MetricDirection.LOWER),
+                        samples.unguarded(
+                                "replica.sync.during", "primary during the copy, p99", "ms", MetricDirection.LOWER),
+                        samples.unguarded(
+                                "replica.sync.stretch", "during / without, p99", "×", MetricDirection.LOWER))),
                 List.of());
     }
 
-    private static void round(BenchmarkEnvironment stage, BenchServer primary, ReplicaUnderTest replica, OpenLoopGenerator.Plan plan, SampleCollector samples)
+    private static void round(
+            BenchmarkEnvironment stage,
+            BenchServer primary,
+            ReplicaUnderTest replica,
+            OpenLoopGenerator.Plan plan,
+            SampleCollector samples)
             throws IOException {
         double steady = p99(plan, MeasurementWindow.of(stage.settings().steady()));
         TaskMeasurementWindow<Copy> window = new TaskMeasurementWindow<>("copying", () -> copy(primary, replica));

@@ -1,17 +1,17 @@
 package io.synap.bench.row;
 
-import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.load.WrkRunner;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.system.MeasurementException;
+import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.ExecutableFinder;
+import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -52,7 +52,8 @@ final class HttpBenchmark implements BenchmarkRow {
     public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         Duration run = stage.settings().quick() ? QUICK_RUN : RUN;
         SampleCollector samples = new SampleCollector();
-        List<BenchServerProvider> sources = RedisBenchmark.obstacle().isEmpty() ? stage.sources() : List.of(stage.ours());
+        List<BenchServerProvider> sources =
+                RedisBenchmark.obstacle().isEmpty() ? stage.sources() : List.of(stage.ours());
         try (ServersUnderTest serversUnderTest = stage.start(sources, PersistenceMode.NONE, UnaryOperator.identity())) {
             BenchServer ours = serversUnderTest.ours();
             String url = prepare(ours, KEY);
@@ -94,7 +95,8 @@ final class HttpBenchmark implements BenchmarkRow {
     }
 
     /** The same key and value, and as many connections, without a pipeline. */
-    private static double respCpuMicros(BenchmarkEnvironment stage, BenchServer server) throws IOException, InterruptedException {
+    private static double respCpuMicros(BenchmarkEnvironment stage, BenchServer server)
+            throws IOException, InterruptedException {
         try (RespClient client = server.connect()) {
             client.text("SET", KEY, VALUE);
         }

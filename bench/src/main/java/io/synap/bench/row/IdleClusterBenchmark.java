@@ -1,18 +1,18 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.RespClient;
-import io.synap.bench.report.MetricDirection;
-import io.synap.bench.report.LineChartData;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.LineChartData;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.RestartableSynapNode;
 import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.system.ExecutableFinder;
 import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.TcpSocketStats;
 import io.synap.bench.system.ThreadCpuSampler;
-import io.synap.bench.system.ExecutableFinder;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.synap.bench.row;
 
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.CpuTimeSample;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,7 +31,8 @@ record IdleServerBenchmark(String suite, boolean withPeers) implements Benchmark
     public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         SampleCollector samples = new SampleCollector();
         List<BenchServerProvider> sources = withPeers ? stage.sources() : List.of(stage.ours());
-        try (ServersUnderTest serversUnderTest = stage.start(sources, PersistenceMode.EVERYSEC, UnaryOperator.identity())) {
+        try (ServersUnderTest serversUnderTest =
+                stage.start(sources, PersistenceMode.EVERYSEC, UnaryOperator.identity())) {
             List<BenchServer> servers = serversUnderTest.all();
             pause(stage.settings().quick() ? Duration.ZERO : SETTLE);
             for (int round = 0; round < stage.settings().rounds(); round++) {
@@ -41,7 +42,8 @@ record IdleServerBenchmark(String suite, boolean withPeers) implements Benchmark
                 }
                 pause(LOOK);
                 for (BenchServer server : stage.turns(0, servers)) {
-                    CpuTimeSample used = CpuTimeSample.now(server::cpuMicros).since(before.get(servers.indexOf(server)));
+                    CpuTimeSample used =
+                            CpuTimeSample.now(server::cpuMicros).since(before.get(servers.indexOf(server)));
                     samples.add(server.name(), suite + ".idle.cpu", used.perSecond(used.serverMicros()) / 1e4);
                     samples.add(server.name(), suite + ".idle.resident", server.residentKib() / 1024.0);
                 }
@@ -52,8 +54,10 @@ record IdleServerBenchmark(String suite, boolean withPeers) implements Benchmark
         return new BenchmarkRowResult.Measured(
                 name(),
                 samples.forEachPeer(List.of(
-                        samples.unguarded(suite + ".idle.cpu", "without requests" + all, "% of a core", MetricDirection.LOWER),
-                        samples.figure(suite + ".idle.resident", "resident, empty" + one, "MiB", MetricDirection.LOWER))),
+                        samples.unguarded(
+                                suite + ".idle.cpu", "without requests" + all, "% of a core", MetricDirection.LOWER),
+                        samples.figure(
+                                suite + ".idle.resident", "resident, empty" + one, "MiB", MetricDirection.LOWER))),
                 List.of());
     }
 

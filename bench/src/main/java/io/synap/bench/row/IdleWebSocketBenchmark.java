@@ -1,7 +1,7 @@
 package io.synap.bench.row;
 
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapLauncher;

@@ -2,9 +2,9 @@ package io.synap.bench.row;
 
 import io.synap.bench.gclog.GcLog;
 import io.synap.bench.load.ClosedLoopGenerator;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.LaunchOptions;

@@ -1,10 +1,10 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoopGenerator;
-import io.synap.bench.report.MetricDirection;
-import io.synap.bench.report.LineChartData;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.LineChartData;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.CpuTimeSample;

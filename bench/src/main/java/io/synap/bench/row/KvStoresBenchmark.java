@@ -1,14 +1,14 @@
 package io.synap.bench.row;
 
 import io.synap.bench.broker.BrokerLoadGenerator;
-import io.synap.bench.broker.KvConnection;
 import io.synap.bench.broker.BrokerPublisher;
-import io.synap.bench.report.MetricDirection;
+import io.synap.bench.broker.KvConnection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.LiveHeapHistogram;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;

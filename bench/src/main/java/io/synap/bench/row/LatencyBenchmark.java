@@ -1,19 +1,19 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoopGenerator;
-import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.RespClient;
-import io.synap.bench.load.OpenLoopProtocol;
 import io.synap.bench.load.MeasurementWindow;
-import io.synap.bench.report.MetricDirection;
-import io.synap.bench.report.LineChartData;
+import io.synap.bench.load.OpenLoopGenerator;
+import io.synap.bench.load.OpenLoopProtocol;
+import io.synap.bench.load.RespClient;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.LineChartData;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,8 +30,10 @@ import org.HdrHistogram.Histogram;
  */
 final class LatencyBenchmark implements BenchmarkRow {
     static final LatencyBenchmark KEYS = new LatencyBenchmark("latency", "GET and SET", OpenLoopProtocol.KEYS, 25_000);
-    static final LatencyBenchmark STREAMS = new LatencyBenchmark("stream.latency", "XADD, everysec", OpenLoopProtocol.STREAMS, 25_000);
-    static final LatencyBenchmark HTTP = new LatencyBenchmark("http.latency", "HTTP GET and PUT", OpenLoopProtocol.HTTP, 10_000);
+    static final LatencyBenchmark STREAMS =
+            new LatencyBenchmark("stream.latency", "XADD, everysec", OpenLoopProtocol.STREAMS, 25_000);
+    static final LatencyBenchmark HTTP =
+            new LatencyBenchmark("http.latency", "HTTP GET and PUT", OpenLoopProtocol.HTTP, 10_000);
 
     private static final int CONNECTIONS = 16;
     private static final int KEY_COUNT = 100_000;
@@ -88,7 +90,8 @@ final class LatencyBenchmark implements BenchmarkRow {
             case KEYS, STREAMS -> stage.sources();
             case HTTP -> List.of(stage.ours());
         };
-        PersistenceMode persistence = traffic == OpenLoopProtocol.STREAMS ? PersistenceMode.EVERYSEC : PersistenceMode.NONE;
+        PersistenceMode persistence =
+                traffic == OpenLoopProtocol.STREAMS ? PersistenceMode.EVERYSEC : PersistenceMode.NONE;
         SampleCollector samples = new SampleCollector();
         try (ServersUnderTest serversUnderTest = stage.start(sources, persistence, UnaryOperator.identity())) {
             List<Side> sides = serversUnderTest.all().stream()
@@ -179,7 +182,8 @@ final class LatencyBenchmark implements BenchmarkRow {
             String shown = String.format(Locale.ROOT, "%s at %,.0f/s, %s", title, firstRate, each.title());
             figures.add(samples.unguarded(id + "." + each.id(), shown, "ms", MetricDirection.LOWER));
         }
-        figures.add(samples.unguarded(id + ".sustained", title + ", highest sustained rate", "op/s", MetricDirection.HIGHER));
+        figures.add(samples.unguarded(
+                id + ".sustained", title + ", highest sustained rate", "op/s", MetricDirection.HIGHER));
         return samples.forEachPeer(figures);
     }
 

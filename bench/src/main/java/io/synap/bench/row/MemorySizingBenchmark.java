@@ -2,9 +2,9 @@ package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.RestartableSynapNode;
@@ -104,7 +104,11 @@ final class MemorySizingBenchmark implements BenchmarkRow {
                         .formatted(FEW_KEYS * times, FEW * times, times == TIMES ? "tenth" : "third")));
     }
 
-    private void measure(BenchmarkEnvironment stage, RestartableSynapNode server, List<ResourceKind> things, IdleWebSockets webSockets)
+    private void measure(
+            BenchmarkEnvironment stage,
+            RestartableSynapNode server,
+            List<ResourceKind> things,
+            IdleWebSockets webSockets)
             throws IOException, InterruptedException {
         // The first ones load classes and fill tables, which does not happen again.
         for (ResourceKind thing : things) {
@@ -185,9 +189,12 @@ final class MemorySizingBenchmark implements BenchmarkRow {
         }
     }
 
-    private static Memory memory(BenchmarkEnvironment stage, RestartableSynapNode server) throws IOException, InterruptedException {
+    private static Memory memory(BenchmarkEnvironment stage, RestartableSynapNode server)
+            throws IOException, InterruptedException {
         return new Memory(
-                (double) LiveHeapHistogram.of(stage.children(), server.server().pid()).bytes(), (double) server.dataBytes());
+                (double) LiveHeapHistogram.of(stage.children(), server.server().pid())
+                        .bytes(),
+                (double) server.dataBytes());
     }
 
     private void add(String id, String title, String unit, double value) {

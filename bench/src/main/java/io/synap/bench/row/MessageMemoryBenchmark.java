@@ -1,9 +1,9 @@
 package io.synap.bench.row;
 
 import io.synap.bench.broker.ConnectionPool;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,26 +45,36 @@ final class MessageMemoryBenchmark implements BenchmarkRow {
         SampleCollector samples = new SampleCollector();
         long ours = stage.settings().keys();
         long theirs = ours / PEER_SHARE;
-        for (BenchmarkTarget benchmarkTarget : stage.turns(0, entrants, each -> each.source().name())) {
+        for (BenchmarkTarget benchmarkTarget :
+                stage.turns(0, entrants, each -> each.source().name())) {
             measure(stage, benchmarkTarget, benchmarkTarget.equals(entrants.getFirst()) ? ours : theirs, samples);
         }
         List<BenchmarkMetric> figures = new ArrayList<>();
         figures.add(samples.own(
-                group + ".memory.bytes", String.format(Locale.ROOT, "%,d %s", ours, item), "B each", MetricDirection.LOWER));
+                group + ".memory.bytes",
+                String.format(Locale.ROOT, "%,d %s", ours, item),
+                "B each",
+                MetricDirection.LOWER));
         if (entrants.size() > 1) {
             figures.addAll(samples.beside(
-                    BenchmarkTarget.peers(entrants), group + ".memory.each", "memory of " + item, "B each", MetricDirection.LOWER));
+                    BenchmarkTarget.peers(entrants),
+                    group + ".memory.each",
+                    "memory of " + item,
+                    "B each",
+                    MetricDirection.LOWER));
         }
         return new BenchmarkRowResult.Measured(
                 name(), figures, List.of(String.format(Locale.ROOT, "the other servers have %,d %s", theirs, item)));
     }
 
-    private void measure(BenchmarkEnvironment stage, BenchmarkTarget benchmarkTarget, long count, SampleCollector samples)
+    private void measure(
+            BenchmarkEnvironment stage, BenchmarkTarget benchmarkTarget, long count, SampleCollector samples)
             throws IOException, InterruptedException {
         List<BenchmarkTarget> alone = List.of(benchmarkTarget);
         try (ServersUnderTest serversUnderTest =
                 stage.start(BenchmarkTarget.sources(alone), PersistenceMode.EVERYSEC, UnaryOperator.identity())) {
-            BenchmarkTarget.Running one = BenchmarkTarget.running(alone, serversUnderTest).getFirst();
+            BenchmarkTarget.Running one =
+                    BenchmarkTarget.running(alone, serversUnderTest).getFirst();
             String object = one.object(name());
             int port = one.server().port();
             one.client().create(port, object);

@@ -1,8 +1,8 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.WrkRunner;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.MeasurementException;
@@ -38,7 +38,9 @@ final class MonitoringOverheadBenchmark implements BenchmarkRow {
 
     @Override
     public Optional<String> obstacle(BenchmarkEnvironment stage) {
-        return stage.ours().startable() ? new HttpBenchmark().obstacle(stage) : Optional.of("the server is already running");
+        return stage.ours().startable()
+                ? new HttpBenchmark().obstacle(stage)
+                : Optional.of("the server is already running");
     }
 
     @Override
@@ -75,7 +77,8 @@ final class MonitoringOverheadBenchmark implements BenchmarkRow {
                 name(),
                 List.of(
                         samples.figure("monitor.cpu", "HTTP GET, recorded", "µs CPU/req", MetricDirection.LOWER),
-                        samples.figure("monitor.cpu-off", "HTTP GET, not recorded", "µs CPU/req", MetricDirection.LOWER),
+                        samples.figure(
+                                "monitor.cpu-off", "HTTP GET, not recorded", "µs CPU/req", MetricDirection.LOWER),
                         samples.unguarded("monitor.ratio", "HTTP GET, recorded / not", "×", MetricDirection.LOWER)),
                 List.of());
     }

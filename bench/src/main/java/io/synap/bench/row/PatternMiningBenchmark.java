@@ -1,8 +1,8 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.LogLineGenerator;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.SynapHome;
 import io.synap.bench.server.SynapLauncher;
 import java.io.IOException;

@@ -1,15 +1,15 @@
 package io.synap.bench.row;
 
-import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.broker.BrokerClient;
-import io.synap.bench.report.MetricDirection;
+import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.StartupTimeProbe;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.StartupTimeProbe;
 import io.synap.bench.server.SynapLauncher;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -74,7 +74,8 @@ final class QueueDepthBenchmark implements BenchmarkRow {
     }
 
     /** Measures restarts of a growing queue: with half of the messages, then with all. */
-    private void recoveries(BenchmarkEnvironment stage, Path folder, long messages) throws IOException, InterruptedException {
+    private void recoveries(BenchmarkEnvironment stage, Path folder, long messages)
+            throws IOException, InterruptedException {
         double shallow = recovery(stage, folder, SHALLOW, 0, SHALLOW_MESSAGES);
         double half = recovery(stage, folder, DEEP, 0, messages / 2);
         double whole = recovery(stage, folder, DEEP, messages / 2, messages);
@@ -193,7 +194,10 @@ final class QueueDepthBenchmark implements BenchmarkRow {
         figures.add(figure("restart.deep", "restart" + deep, "ms", MetricDirection.LOWER));
         figures.add(figure("restart.each", "restart" + deep, "µs/msg", MetricDirection.LOWER));
         BenchmarkMetric growth = samples.ownUnguarded(
-                full("restart.growth"), "restart, second half of the messages / first half", "×", MetricDirection.LOWER);
+                full("restart.growth"),
+                "restart, second half of the messages / first half",
+                "×",
+                MetricDirection.LOWER);
         if (!growth.ours().samples().isEmpty()) {
             figures.add(growth);
         }

@@ -4,8 +4,8 @@ import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.broker.SynapQueueClient;
 import io.synap.bench.client.PipelinedCallLoad;
 import io.synap.bench.client.QueueDrainRun;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapLauncher;
@@ -51,7 +51,11 @@ final class QueueWorkerBenchmark implements BenchmarkRow {
         return new BenchmarkRowResult.Measured(
                 name(),
                 List.of(
-                        samples.own("client.worker.throughput", "worker: receive, handle, ack", "msg/s", MetricDirection.HIGHER),
+                        samples.own(
+                                "client.worker.throughput",
+                                "worker: receive, handle, ack",
+                                "msg/s",
+                                MetricDirection.HIGHER),
                         samples.own("client.worker.client", "worker", "µs client CPU/msg", MetricDirection.LOWER),
                         samples.own("client.worker.server", "worker", "µs server CPU/msg", MetricDirection.LOWER)),
                 List.of(String.format(
@@ -63,7 +67,8 @@ final class QueueWorkerBenchmark implements BenchmarkRow {
                         PREFETCH)));
     }
 
-    private PipelinedCallLoad.Outcome handled(BenchServer server, long messages) throws IOException, InterruptedException {
+    private PipelinedCallLoad.Outcome handled(BenchServer server, long messages)
+            throws IOException, InterruptedException {
         try (ConnectionPool connectionPool = ConnectionPool.of(
                 FILL_CONNECTIONS,
                 0,

@@ -26,7 +26,8 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
         double run(long count) throws IOException, InterruptedException;
     }
 
-    static RedisBenchmarkRun measure(BenchServer server, long count, Load load) throws IOException, InterruptedException {
+    static RedisBenchmarkRun measure(BenchServer server, long count, Load load)
+            throws IOException, InterruptedException {
         OptionalLong served = BenchmarkSanityChecks.commandsServed(server);
         long cpuBefore = server.cpuMicros();
         long generatorBefore = ProcFile.endedChildrenCpuMicros();

@@ -2,8 +2,8 @@ package io.synap.bench.row;
 
 import io.synap.bench.load.RespClient;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.util.List;
@@ -24,7 +24,8 @@ final class ReplicaUnderTest implements AutoCloseable {
     }
 
     /** Starts servers that can have replicas. */
-    static ServersUnderTest start(BenchmarkEnvironment stage, List<BenchServerProvider> sources) throws IOException, InterruptedException {
+    static ServersUnderTest start(BenchmarkEnvironment stage, List<BenchServerProvider> sources)
+            throws IOException, InterruptedException {
         // Redis would wait five seconds for further replicas, and rewrite its log during the measurement.
         return stage.start(
                 sources,

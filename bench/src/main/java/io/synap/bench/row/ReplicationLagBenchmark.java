@@ -4,8 +4,8 @@ import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.load.TaskMeasurementWindow;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.system.MeasurementException;
@@ -50,12 +50,15 @@ final class ReplicationLagBenchmark implements BenchmarkRow {
         return new BenchmarkRowResult.Measured(
                 name(),
                 samples.forEachPeer(List.of(
-                        samples.unguarded("replica.lag.p50", "lag at 50,000 writes/s, p50", "ms", MetricDirection.LOWER),
-                        samples.unguarded("replica.lag.p99", "lag at 50,000 writes/s, p99", "ms", MetricDirection.LOWER))),
+                        samples.unguarded(
+                                "replica.lag.p50", "lag at 50,000 writes/s, p50", "ms", MetricDirection.LOWER),
+                        samples.unguarded(
+                                "replica.lag.p99", "lag at 50,000 writes/s, p99", "ms", MetricDirection.LOWER))),
                 List.of());
     }
 
-    private static Histogram round(BenchmarkEnvironment stage, BenchServer primary, BenchServer replica) throws IOException {
+    private static Histogram round(BenchmarkEnvironment stage, BenchServer primary, BenchServer replica)
+            throws IOException {
         TaskMeasurementWindow<Histogram> window = new TaskMeasurementWindow<>(
                 "reading from the replica",
                 () -> probe(primary, replica, stage.settings().steady()));

@@ -1,9 +1,9 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.system.CpuTimeSample;
@@ -62,12 +62,14 @@ final class ReplicationOverheadBenchmark implements BenchmarkRow {
         return new BenchmarkRowResult.Measured(name(), figures(samples), List.of());
     }
 
-    private static Result run(BenchmarkEnvironment stage, BenchServer server, Work work) throws IOException, InterruptedException {
+    private static Result run(BenchmarkEnvironment stage, BenchServer server, Work work)
+            throws IOException, InterruptedException {
         long count = stage.settings().count(work.count());
         CpuTimeSample before = CpuTimeSample.now(server::cpuMicros);
         double perSecond = new RedisBenchmark(stage.children(), stage.settings().clients())
                 .run(server.port(), "SET", work.pipeline(), count);
-        return new Result(perSecond, CpuTimeSample.now(server::cpuMicros).since(before).serverMicrosEach(count));
+        return new Result(
+                perSecond, CpuTimeSample.now(server::cpuMicros).since(before).serverMicrosEach(count));
     }
 
     private static void keep(SampleCollector samples, String server, Work work, Result without, Result with) {
@@ -81,7 +83,8 @@ final class ReplicationOverheadBenchmark implements BenchmarkRow {
         List<BenchmarkMetric> figures = new ArrayList<>();
         for (Work work : WORKS) {
             String title = "SET, pipeline " + work.pipeline();
-            figures.add(samples.figure(work.id("throughput"), title + ", with a replica", "op/s", MetricDirection.HIGHER));
+            figures.add(
+                    samples.figure(work.id("throughput"), title + ", with a replica", "op/s", MetricDirection.HIGHER));
             figures.add(samples.unguarded(work.id("kept"), title + ", with / without", "×", MetricDirection.HIGHER));
             figures.add(samples.figure(work.id("cpu"), title + ", with a replica", "µs CPU/op", MetricDirection.LOWER));
             figures.add(samples.figure(work.id("cpu-alone"), title + ", without", "µs CPU/op", MetricDirection.LOWER));

@@ -3,13 +3,13 @@ package io.synap.bench.row;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.StartupTimeProbe;
+import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
-import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.StartupTimeProbe;
 import io.synap.bench.server.SynapLauncher;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,7 +61,8 @@ final class RestartBenchmark implements BenchmarkRow {
                 name(),
                 samples.forEachPeer(List.of(
                         samples.figure("restart.empty", "empty start to first answer", "ms", MetricDirection.LOWER),
-                        samples.figure("restart.loaded", "restart to first GET, " + keys, "ms", MetricDirection.LOWER))),
+                        samples.figure(
+                                "restart.loaded", "restart to first GET, " + keys, "ms", MetricDirection.LOWER))),
                 List.of());
     }
 
@@ -103,10 +104,12 @@ final class RestartBenchmark implements BenchmarkRow {
         stage.say(server.name() + " filled");
     }
 
-    private static void restart(BenchmarkEnvironment stage, BenchServerProvider source, Path folder, SampleCollector samples)
+    private static void restart(
+            BenchmarkEnvironment stage, BenchServerProvider source, Path folder, SampleCollector samples)
             throws IOException, InterruptedException {
         long last = stage.settings().keys() - 1;
-        StartupTimeProbe.Probe question = StartupTimeProbe.Probe.get(LoadRequestEncoder.keyName(last), new LoadRequestEncoder().valueOf(last));
+        StartupTimeProbe.Probe question =
+                StartupTimeProbe.Probe.get(LoadRequestEncoder.keyName(last), new LoadRequestEncoder().valueOf(last));
         try (BenchServer server = stage.launch(source, options(source, folder))) {
             long answered = StartupTimeProbe.await(server, question, BenchmarkEnvironment.READY_TIMEOUT);
             double millis = (answered - server.startedNanos()) / MILLI;

@@ -1,8 +1,8 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.RespClient;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapLauncher;

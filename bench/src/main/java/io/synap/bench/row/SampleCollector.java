@@ -1,11 +1,11 @@
 package io.synap.bench.row;
 
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.PerformanceTarget;
-import io.synap.bench.server.RedisLauncher;
+import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.RedisLauncher;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.MeasurementException;
 import java.util.ArrayList;
@@ -28,13 +28,29 @@ final class SampleCollector {
     /** A metric compared with Redis and checked by the regression guard. */
     BenchmarkMetric figure(String id, String title, String unit, MetricDirection better) {
         return new BenchmarkMetric(
-                id, title, unit, better, PerformanceTargets.of(id), true, ours(id), "Redis", series(RedisLauncher.NAME, id));
+                id,
+                title,
+                unit,
+                better,
+                PerformanceTargets.of(id),
+                true,
+                ours(id),
+                "Redis",
+                series(RedisLauncher.NAME, id));
     }
 
     /** A metric compared with Redis that varies too much for the guard. */
     BenchmarkMetric unguarded(String id, String title, String unit, MetricDirection better) {
         return new BenchmarkMetric(
-                id, title, unit, better, PerformanceTargets.of(id), false, ours(id), "Redis", series(RedisLauncher.NAME, id));
+                id,
+                title,
+                unit,
+                better,
+                PerformanceTargets.of(id),
+                false,
+                ours(id),
+                "Redis",
+                series(RedisLauncher.NAME, id));
     }
 
     /**
@@ -81,12 +97,14 @@ final class SampleCollector {
 
     /** A metric of Synap only. */
     BenchmarkMetric own(String id, String title, String unit, MetricDirection better) {
-        return new BenchmarkMetric(id, title, unit, better, PerformanceTargets.of(id), true, ours(id), "", SampleSeries.NONE);
+        return new BenchmarkMetric(
+                id, title, unit, better, PerformanceTargets.of(id), true, ours(id), "", SampleSeries.NONE);
     }
 
     /** A metric of Synap only that varies too much for the guard. */
     BenchmarkMetric ownUnguarded(String id, String title, String unit, MetricDirection better) {
-        return new BenchmarkMetric(id, title, unit, better, PerformanceTargets.of(id), false, ours(id), "", SampleSeries.NONE);
+        return new BenchmarkMetric(
+                id, title, unit, better, PerformanceTargets.of(id), false, ours(id), "", SampleSeries.NONE);
     }
 
     /**
@@ -99,8 +117,10 @@ final class SampleCollector {
         for (String peer : peers) {
             if (!series(peer, id).samples().isEmpty()) {
                 String full = insert(peer, id);
-                PerformanceTarget target = PerformanceTargets.of(isValkey(peer) ? full.replace(".valkey", ".redis") : full);
-                figures.add(new BenchmarkMetric(full, title, unit, better, target, true, ours(id), peer, series(peer, id)));
+                PerformanceTarget target =
+                        PerformanceTargets.of(isValkey(peer) ? full.replace(".valkey", ".redis") : full);
+                figures.add(
+                        new BenchmarkMetric(full, title, unit, better, target, true, ours(id), peer, series(peer, id)));
             }
         }
         return figures.isEmpty() ? List.of(own(id, title, unit, better)) : figures;

@@ -1,13 +1,13 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.load.ThrottlingProxy;
 import io.synap.bench.load.TaskMeasurementWindow;
-import io.synap.bench.load.MeasurementWindow;
-import io.synap.bench.report.MetricDirection;
+import io.synap.bench.load.ThrottlingProxy;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -40,16 +40,19 @@ final class SlowReplicaBenchmark implements BenchmarkRow {
         try (ServersUnderTest started = ReplicaUnderTest.start(stage, List.of(stage.ours()));
                 ReplicaUnderTest replica = new ReplicaUnderTest(stage, stage.ours());
                 RespClient client = started.ours().connect();
-                ThrottlingProxy link = new ThrottlingProxy((int) client.number("REPLCONF", "SYNAP-PORT"), BYTES_PER_SECOND)) {
+                ThrottlingProxy link =
+                        new ThrottlingProxy((int) client.number("REPLCONF", "SYNAP-PORT"), BYTES_PER_SECOND)) {
             BenchServer primary = started.ours();
             ClosedLoopGenerator.load(primary.port(), 0, KEYS, 1);
-            OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(primary.port(), WRITES_PER_SECOND, CONNECTIONS, KEYS, 100);
+            OpenLoopGenerator.Plan plan =
+                    new OpenLoopGenerator.Plan(primary.port(), WRITES_PER_SECOND, CONNECTIONS, KEYS, 100);
             var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(steady.multipliedBy(WARM_UP)));
             long beforeKib = primary.residentKib();
             replica.follow(link.port());
             replica.awaitCopy();
             long receivedBefore = link.received();
-            TaskMeasurementWindow<Long> window = new TaskMeasurementWindow<>("watching the memory", () -> greatestKib(primary, slow));
+            TaskMeasurementWindow<Long> window =
+                    new TaskMeasurementWindow<>("watching the memory", () -> greatestKib(primary, slow));
             var _ = new OpenLoopGenerator(plan).run(window);
             double rate = (double) (link.received() - receivedBefore) / slow.toSeconds();
             if (rate < BYTES_PER_SECOND / 2.0) {
@@ -58,7 +61,8 @@ final class SlowReplicaBenchmark implements BenchmarkRow {
             samples.add(primary.name(), "replica.slow.growth", (window.result() - beforeKib) / 1024.0);
             return new BenchmarkRowResult.Measured(
                     name(),
-                    List.of(samples.ownUnguarded("replica.slow.growth", "growth of the primary", "MiB", MetricDirection.LOWER)),
+                    List.of(samples.ownUnguarded(
+                            "replica.slow.growth", "growth of the primary", "MiB", MetricDirection.LOWER)),
                     List.of("the replica read %.2f MB/s for %d s; then the primary had %s"
                             .formatted(rate / 1e6, slow.toSeconds(), behind(client, replica))));
         }

@@ -1,12 +1,12 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.TaskMeasurementWindow;
-import io.synap.bench.load.MeasurementWindow;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
@@ -73,11 +73,14 @@ final class SnapshotLatencyBenchmark implements BenchmarkRow {
                 stage.settings().keys());
     }
 
-    private static void round(BenchmarkEnvironment stage, BenchServer server, SampleCollector samples, List<String> notes) throws IOException {
+    private static void round(
+            BenchmarkEnvironment stage, BenchServer server, SampleCollector samples, List<String> notes)
+            throws IOException {
         OpenLoopGenerator.Plan plan = plan(stage, server);
-        OpenLoopGenerator.Outcome steady =
-                new OpenLoopGenerator(plan).run(MeasurementWindow.of(stage.settings().steady()));
-        TaskMeasurementWindow<Double> window = new TaskMeasurementWindow<>("taking a snapshot", () -> SnapshotRequester.take(server));
+        OpenLoopGenerator.Outcome steady = new OpenLoopGenerator(plan)
+                .run(MeasurementWindow.of(stage.settings().steady()));
+        TaskMeasurementWindow<Double> window =
+                new TaskMeasurementWindow<>("taking a snapshot", () -> SnapshotRequester.take(server));
         SnapshotRequester.awaitNextSecond(server);
         OpenLoopGenerator.Outcome during = new OpenLoopGenerator(plan).run(window);
         samples.add(server.name(), "snapshot.seconds", window.result());
@@ -134,7 +137,8 @@ final class SnapshotLatencyBenchmark implements BenchmarkRow {
         return samples.forEachPeer(figures);
     }
 
-    private static void add(List<BenchmarkMetric> figures, SampleCollector samples, String id, String title, String unit) {
+    private static void add(
+            List<BenchmarkMetric> figures, SampleCollector samples, String id, String title, String unit) {
         boolean steadyEnough = id.endsWith("p50");
         figures.add(
                 steadyEnough

@@ -2,12 +2,12 @@ package io.synap.bench.row;
 
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -109,7 +109,8 @@ final class ThroughputBenchmark implements BenchmarkRow {
             throws IOException, InterruptedException {
         RedisBenchmark driver =
                 new RedisBenchmark(stage.children(), stage.settings().clients());
-        return RedisBenchmarkRun.measure(server, count, all -> driver.run(server.port(), work.operation(), work.pipeline(), all));
+        return RedisBenchmarkRun.measure(
+                server, count, all -> driver.run(server.port(), work.operation(), work.pipeline(), all));
     }
 
     private List<BenchmarkMetric> figures() {

@@ -1,8 +1,8 @@
 package io.synap.bench.server;
 
 import io.synap.bench.system.ChildProcessRegistry;
-import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ExecutableFinder;
+import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -67,8 +67,9 @@ final class ComparedServerJars {
         try (Stream<Path> files = Files.list(folder)) {
             return files.map(file -> file.getFileName().toString())
                     .filter(file -> file.matches("\\Q" + jarPrefix + "\\E\\d.*\\.jar"))
-                    .map(file ->
-                            BenchServerProvider.title(name) + ' ' + file.substring(jarPrefix.length(), file.lastIndexOf('.')))
+                    .map(file -> BenchServerProvider.title(name)
+                            + ' '
+                            + file.substring(jarPrefix.length(), file.lastIndexOf('.')))
                     .findFirst()
                     .orElseThrow(() -> new MeasurementException(folder + " has no " + jarPrefix + "VERSION.jar"));
         }

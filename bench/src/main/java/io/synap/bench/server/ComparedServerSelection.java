@@ -80,7 +80,9 @@ public final class ComparedServerSelection {
     }
 
     private static Optional<ComparedServer> known(String name) {
-        return ComparedServer.CATALOGUE.stream().filter(peer -> peer.id().equals(name)).findFirst();
+        return ComparedServer.CATALOGUE.stream()
+                .filter(peer -> peer.id().equals(name))
+                .findFirst();
     }
 
     public ComparedServerSelection without(String name) {

@@ -9,7 +9,8 @@ import java.util.Map;
  * Synap with further settings and environment variables. These can ask for TLS or a login, so the benchmark does not
  * ask it over the Redis protocol whether it is ready. Thread-safe.
  */
-public record CustomSynapLauncher(ChildProcessRegistry children, SynapLauncher plain, List<String> settings, Map<String, String> environment)
+public record CustomSynapLauncher(
+        ChildProcessRegistry children, SynapLauncher plain, List<String> settings, Map<String, String> environment)
         implements BenchServerProvider {
     @Override
     public String name() {

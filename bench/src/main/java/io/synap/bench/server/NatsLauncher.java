@@ -47,7 +47,10 @@ public final class NatsLauncher implements BenchServerProvider {
     public BenchServer launch(LaunchOptions options) throws IOException {
         int port = FreePort.find();
         return BenchServer.greeting(
-                name(), port, children.start(new ProcessBuilder(command(program, options, port))), ReadinessHandshake.NATS);
+                name(),
+                port,
+                children.start(new ProcessBuilder(command(program, options, port))),
+                ReadinessHandshake.NATS);
     }
 
     static List<String> command(Path program, LaunchOptions options, int port) {

@@ -21,7 +21,8 @@ record ReadinessHandshake(String sent, String expected) {
 
     static final ReadinessHandshake MEMCACHED = new ReadinessHandshake("version\r\n", "VERSION ");
     /** ApiVersions in version 0; the reply begins with its length, which is less than 65,536. */
-    static final ReadinessHandshake KAFKA = new ReadinessHandshake("\0\0\0\n" + "\0\22\0\0" + "\0\0\0\0" + "\0\0", "\0\0");
+    static final ReadinessHandshake KAFKA =
+            new ReadinessHandshake("\0\0\0\n" + "\0\22\0\0" + "\0\0\0\0" + "\0\0", "\0\0");
 
     static final ReadinessHandshake HTTP = new ReadinessHandshake("GET / HTTP/1.0\r\n\r\n", "HTTP/1.");
 

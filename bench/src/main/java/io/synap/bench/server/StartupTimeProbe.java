@@ -36,7 +36,8 @@ public final class StartupTimeProbe {
         return await(server, what, timeout, deadline -> asked(server, question, deadline));
     }
 
-    static void awaitGreeting(BenchServer server, ReadinessHandshake greeting, Duration timeout) throws InterruptedException {
+    static void awaitGreeting(BenchServer server, ReadinessHandshake greeting, Duration timeout)
+            throws InterruptedException {
         var _ = await(server, "a new connection", timeout, deadline -> greeted(server, greeting, deadline));
     }
 

@@ -83,12 +83,12 @@ public final class SynapLauncher implements BenchServerProvider {
                 Integer.toString(httpPort),
                 "--resp-port",
                 Integer.toString(port)));
-                Path config = home.resolve("config.yml");
+        Path config = home.resolve("config.yml");
         if (Files.exists(config) && !SynapHome.find().equals(Optional.of(home))) {
             // Another build would refuse the settings that only this checkout's file has.
             command.addAll(List.of("--config", config.toString()));
         }
-for (String setting : options.persistence().settings()) {
+        for (String setting : options.persistence().settings()) {
             command.addAll(List.of("--set", setting));
         }
         for (String setting : options.settings()) {

@@ -89,7 +89,8 @@ final class ApiMonitoringLoad implements SoakLoad {
         send(BATCH, 1);
         long last = minutes.lastKey();
         long end = last + MINUTE_MILLIS;
-        DeliveryCheckedLoad.await(() -> sum.between(last, end) >= sent(last, end).acknowledged());
+        DeliveryCheckedLoad.await(
+                () -> sum.between(last, end) >= sent(last, end).acknowledged());
         checkBefore(end);
         // This reads the windows that are closed, and those of hours.
         var _ = check(minutes.firstKey(), end);

@@ -38,7 +38,13 @@ final class IncidentInjectionLoad implements SoakLoad {
     private State state = State.QUIET;
 
     /** @param burst one step of it makes the rule fire */
-    IncidentInjectionLoad(String rule, SoakLoad ordinary, SoakLoad burst, Duration length, InstantSource clock, SoakFindings findings) {
+    IncidentInjectionLoad(
+            String rule,
+            SoakLoad ordinary,
+            SoakLoad burst,
+            Duration length,
+            InstantSource clock,
+            SoakFindings findings) {
         this.rule = rule;
         this.ordinary = ordinary;
         this.burst = burst;

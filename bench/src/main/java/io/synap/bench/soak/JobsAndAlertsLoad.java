@@ -115,8 +115,10 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         String queue = type("tick");
         JsonNode schedule = post(
                 "/jobs/schedules",
-                "{'id':'" + ScheduleTickVerifier.SCHEDULE + "','type':'tick','cron':'* * * * * *','missed':'all','missed_max':1000}");
-        ScheduleTickVerifier ticks = new ScheduleTickVerifier(Instant.ofEpochMilli(schedule.path("next_ms").asLong()), CLOCK, run.findings());
+                "{'id':'" + ScheduleTickVerifier.SCHEDULE
+                        + "','type':'tick','cron':'* * * * * *','missed':'all','missed_max':1000}");
+        ScheduleTickVerifier ticks = new ScheduleTickVerifier(
+                Instant.ofEpochMilli(schedule.path("next_ms").asLong()), CLOCK, run.findings());
         consumers.work(
                 queue,
                 delivery -> ticks.received(
@@ -169,7 +171,8 @@ final class JobsAndAlertsLoad implements AutoCloseable {
     }
 
     private FixedRateLoadRunner lane(String rule, SoakLoad ordinary, SoakLoad burst) {
-        IncidentInjectionLoad load = new IncidentInjectionLoad(rule, ordinary, burst, run.plan().length(), CLOCK, run.findings());
+        IncidentInjectionLoad load =
+                new IncidentInjectionLoad(rule, ordinary, burst, run.plan().length(), CLOCK, run.findings());
         incidents.put(rule, load);
         return new FixedRateLoadRunner(rule, BATCHES_PER_SECOND, false, load);
     }
@@ -179,7 +182,8 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         try (exchange) {
             JsonNode notification = JSON.readTree(exchange.getRequestBody());
             if (notifications.add(notification.path("id").asText())) {
-                IncidentInjectionLoad watched = incidents.get(notification.at("/data/rule").asText());
+                IncidentInjectionLoad watched =
+                        incidents.get(notification.at("/data/rule").asText());
                 if (watched == null) {
                     run.findings().fault(Kind.ERROR, "an alert has come without an incident: " + notification);
                 } else {

@@ -184,7 +184,8 @@ final class MessagingLoads {
         watch(name, listening.ended());
         // The answer follows that of the subscription, on the same connection.
         var _ = consumer.pubsub().blocking().subscribers(name);
-        return new DeliveryCheckedLoad(ledger, (_, value) -> publisher.pubsub().blocking().publish(name, value));
+        return new DeliveryCheckedLoad(
+                ledger, (_, value) -> publisher.pubsub().blocking().publish(name, value));
     }
 
     private BlockingRooms<String> room(String name) {

@@ -81,10 +81,13 @@ final class SoakClients implements AutoCloseable {
     private void addStores(int number, double percent, SynapClient writer) {
         StorageLoads.Resp resp = new StorageLoads.Resp(run, number + 2);
         respConnections.add(resp);
-        lanes.add(new FixedRateLoadRunner("keys", 20 * percent, true, StorageLoads.keys(run, "keys-" + number, writer)));
-        lanes.add(new FixedRateLoadRunner("collections", 20 * percent, true, StorageLoads.collections(run, "collections-" + number, resp)));
+        lanes.add(
+                new FixedRateLoadRunner("keys", 20 * percent, true, StorageLoads.keys(run, "keys-" + number, writer)));
+        lanes.add(new FixedRateLoadRunner(
+                "collections", 20 * percent, true, StorageLoads.collections(run, "collections-" + number, resp)));
         lanes.add(new FixedRateLoadRunner("http", 10 * percent, true, StorageLoads.http(run, "http-" + number, http)));
-        lanes.add(new FixedRateLoadRunner("room", 10 * percent, true, StorageLoads.room(run, "room-" + number, writer)));
+        lanes.add(
+                new FixedRateLoadRunner("room", 10 * percent, true, StorageLoads.room(run, "room-" + number, writer)));
     }
 
     private SynapClient connect(int turn) {

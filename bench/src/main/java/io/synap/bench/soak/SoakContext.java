@@ -8,7 +8,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** What all clients of a soak run share. Thread-safe. */
-record SoakContext(SoakPlan plan, List<RestartableSynapNode> nodes, PlannedOutages outages, SoakFindings findings, StepLatencyRecorder latencies) {
+record SoakContext(
+        SoakPlan plan,
+        List<RestartableSynapNode> nodes,
+        PlannedOutages outages,
+        SoakFindings findings,
+        StepLatencyRecorder latencies) {
     /** Longer than an election or a restart, so that the Java client repeats its writes across a kill. */
     static final Duration DEADLINE = Duration.ofSeconds(20);
 

@@ -19,8 +19,8 @@ import org.HdrHistogram.Histogram;
 /** Takes the samples of all nodes and of the latency. Confined to the measuring thread. */
 final class SoakMetricsSampler {
     private static final double MIB = 1 << 20;
-    private static final List<LeakGauge> SHOWN =
-            List.of(LeakGauge.RESIDENT, LeakGauge.HEAP, LeakGauge.FILES, LeakGauge.THREADS, LeakGauge.DISK, LeakGauge.P99);
+    private static final List<LeakGauge> SHOWN = List.of(
+            LeakGauge.RESIDENT, LeakGauge.HEAP, LeakGauge.FILES, LeakGauge.THREADS, LeakGauge.DISK, LeakGauge.P99);
     private static final int CLASSES_NAMED = 5;
 
     private final SoakContext run;
@@ -49,7 +49,8 @@ final class SoakMetricsSampler {
             } catch (IOException failed) {
                 node.requireAlive();
                 if (!run.outages().disturbed(System.nanoTime(), System.nanoTime())) {
-                    run.findings().fault(SoakFindings.Kind.ERROR, node.name() + " has not answered a sample: " + failed);
+                    run.findings()
+                            .fault(SoakFindings.Kind.ERROR, node.name() + " has not answered a sample: " + failed);
                 }
             }
         }
@@ -72,7 +73,8 @@ final class SoakMetricsSampler {
                 .collect(Collectors.joining(", "));
     }
 
-    private GaugeDriftTracker.Sample sample(RestartableSynapNode node, double minutes) throws IOException, InterruptedException {
+    private GaugeDriftTracker.Sample sample(RestartableSynapNode node, double minutes)
+            throws IOException, InterruptedException {
         node.requireAlive();
         BenchServer server = node.server();
         long pid = server.pid();

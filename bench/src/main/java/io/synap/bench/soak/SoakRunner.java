@@ -58,16 +58,19 @@ public final class SoakRunner {
     }
 
     /** The last row has failed if the run has found a fault. */
-    public static List<BenchmarkRowResult> run(SoakPlan plan, SynapLauncher source, ChildProcessRegistry children, Consumer<String> progress)
+    public static List<BenchmarkRowResult> run(
+            SoakPlan plan, SynapLauncher source, ChildProcessRegistry children, Consumer<String> progress)
             throws IOException, InterruptedException {
         LaunchOptions options = LaunchOptions.of(
                         plan.nodes() == 1 ? PersistenceMode.ALWAYS : PersistenceMode.EVERYSEC,
                         children.temporaryFolder("synap-soak-"))
-                .withSettings(
-                        Stream.concat(Stream.of(SETTINGS), plan.night() ? JobsAndAlertsLoad.SETTINGS.stream() : Stream.empty())
-                                .toArray(String[]::new));
+                .withSettings(Stream.concat(
+                                Stream.of(SETTINGS),
+                                plan.night() ? JobsAndAlertsLoad.SETTINGS.stream() : Stream.empty())
+                        .toArray(String[]::new));
         List<RestartableSynapNode> nodes = source.nodes(options, "n", plan.nodes());
-        SoakContext run = new SoakContext(plan, nodes, new PlannedOutages(), new SoakFindings(progress), new StepLatencyRecorder());
+        SoakContext run = new SoakContext(
+                plan, nodes, new PlannedOutages(), new SoakFindings(progress), new StepLatencyRecorder());
         SoakRunner soak = new SoakRunner(run, children, progress);
         try {
             RestartableSynapNode.start(nodes);

@@ -1,10 +1,10 @@
 package io.synap.bench.soak;
 
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.PerformanceTarget;
+import io.synap.bench.report.SampleSeries;
 import io.synap.bench.soak.SoakFindings.Kind;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -131,7 +131,8 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
     }
 
     private BenchmarkMetric count(Kind kind, String title, String unit, MetricDirection better) {
-        PerformanceTarget target = kind == Kind.LOST || kind == Kind.ERROR ? new PerformanceTarget.Own(0) : PerformanceTarget.none();
+        PerformanceTarget target =
+                kind == Kind.LOST || kind == Kind.ERROR ? new PerformanceTarget.Own(0) : PerformanceTarget.none();
         String id = "soak." + kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
         return new BenchmarkMetric(
                 id,
@@ -147,6 +148,14 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
 
     private static BenchmarkMetric figure(String id, String title, String unit, double value) {
         return new BenchmarkMetric(
-                "soak." + id, title, unit, MetricDirection.LOWER, PerformanceTarget.none(), false, SampleSeries.of(value), "", SampleSeries.NONE);
+                "soak." + id,
+                title,
+                unit,
+                MetricDirection.LOWER,
+                PerformanceTarget.none(),
+                false,
+                SampleSeries.of(value),
+                "",
+                SampleSeries.NONE);
     }
 }

@@ -6,7 +6,8 @@ import java.io.IOException;
  * A load on stored data with a bounded size: each step checks the oldest write and then replaces it. So each write is
  * read some seconds later, and across a kill if one comes between. Confined to its runner's thread.
  */
-record WriteReadBackLoad(AckedWriteVerifier ledger, int size, Lookup lookup, AckedWriteVerifier.Write write) implements SoakLoad {
+record WriteReadBackLoad(AckedWriteVerifier ledger, int size, Lookup lookup, AckedWriteVerifier.Write write)
+        implements SoakLoad {
     /** Asks the server whether it has a write. */
     @FunctionalInterface
     interface Lookup {

@@ -1,12 +1,12 @@
 package io.synap.bench.suite;
 
 import io.synap.bench.broker.AmqpQueueClient;
+import io.synap.bench.broker.BrokerClient;
 import io.synap.bench.broker.JetStreamQueueClient;
 import io.synap.bench.broker.JetStreamStreamClient;
 import io.synap.bench.broker.KafkaStreamClient;
 import io.synap.bench.broker.KeyWriteClient;
 import io.synap.bench.broker.KvConnection.Protocol;
-import io.synap.bench.broker.BrokerClient;
 import io.synap.bench.broker.RedisListClient;
 import io.synap.bench.broker.RespStreamClient;
 import io.synap.bench.broker.SynapQueueClient;
@@ -15,15 +15,15 @@ import io.synap.bench.client.SynapDriver;
 import io.synap.bench.pubsub.NatsDialect;
 import io.synap.bench.pubsub.RespDialect;
 import io.synap.bench.report.BenchmarkSuite;
-import io.synap.bench.row.ClientLibraryBenchmark;
-import io.synap.bench.row.BenchmarkTarget;
-import io.synap.bench.row.FanoutBenchmark;
-import io.synap.bench.row.BenchmarkRow;
 import io.synap.bench.row.BenchmarkCatalogue;
-import io.synap.bench.row.WorkloadSettings;
+import io.synap.bench.row.BenchmarkRow;
+import io.synap.bench.row.BenchmarkTarget;
+import io.synap.bench.row.ClientLibraryBenchmark;
+import io.synap.bench.row.FanoutBenchmark;
 import io.synap.bench.row.KvStoresBenchmark;
-import io.synap.bench.server.ComparedServerSelection;
+import io.synap.bench.row.WorkloadSettings;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.ComparedServerSelection;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.time.Duration;
@@ -50,20 +50,26 @@ public final class SuiteRegistry {
      * @param usual the default sizes
      * @param quick those with {@code --quick}
      */
-    public record Entry(BenchmarkSuite suite, String summary, Sizes usual, Sizes quick, Function<SuiteServers, Plan> planner) {
+    public record Entry(
+            BenchmarkSuite suite, String summary, Sizes usual, Sizes quick, Function<SuiteServers, Plan> planner) {
         public String name() {
             return suite.id();
         }
 
         /** The names of its rows, in the order of measurement. */
         List<String> rows(ChildProcessRegistry children, SuiteServers.Ours ours) {
-            return List.copyOf(
-                    planner.apply(new SuiteServers(children, ours, ComparedServerSelection.NONE)).rows().keySet());
+            return List.copyOf(planner.apply(new SuiteServers(children, ours, ComparedServerSelection.NONE))
+                    .rows()
+                    .keySet());
         }
 
         /** Those that {@code --suite} measures without {@code --rows}. */
         List<String> usualRows(ChildProcessRegistry children, SuiteServers.Ours ours) {
-            return planner.apply(new SuiteServers(children, ours, ComparedServerSelection.NONE)).rows().values().stream()
+            return planner
+                    .apply(new SuiteServers(children, ours, ComparedServerSelection.NONE))
+                    .rows()
+                    .values()
+                    .stream()
                     .filter(BenchmarkRow::usual)
                     .map(BenchmarkRow::name)
                     .toList();
@@ -115,7 +121,8 @@ public final class SuiteRegistry {
                     "Hashes, lists, sets, sorted sets and scripts, compared with Redis and Valkey.",
                     KEYS,
                     QUICK_KEYS,
-                    suiteServers -> new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.collections())),
+                    suiteServers ->
+                            new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.collections())),
             new Entry(
                     BenchmarkSuite.QUEUE,
                     "Queues, compared with RabbitMQ, Redis lists and NATS JetStream.",
@@ -164,7 +171,8 @@ public final class SuiteRegistry {
                     "Replicas, compared with Redis: lag and cost.",
                     REPLICAS,
                     QUICK_REPLICAS,
-                    suiteServers -> new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.replica())),
+                    suiteServers ->
+                            new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.replica())),
             new Entry(
                     BenchmarkSuite.SYNC,
                     "Replicas that are behind, compared with Redis: a copy of all data, a slow replica.",
@@ -189,7 +197,8 @@ public final class SuiteRegistry {
                     "The cost of TLS, logins, rate limits and traces; long lists; an idle server.",
                     new Sizes(0, 0),
                     new Sizes(0, 0),
-                    suiteServers -> new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.features())));
+                    suiteServers ->
+                            new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.features())));
 
     private SuiteRegistry() {}
 
@@ -205,7 +214,11 @@ public final class SuiteRegistry {
      * @throws IllegalArgumentException if no suite has an asked row
      */
     public static Map<Entry, List<String>> choose(
-            List<Entry> suites, List<String> asked, boolean everything, ChildProcessRegistry children, SuiteServers.Ours ours) {
+            List<Entry> suites,
+            List<String> asked,
+            boolean everything,
+            ChildProcessRegistry children,
+            SuiteServers.Ours ours) {
         Set<String> usualAnywhere = new HashSet<>();
         suites.forEach(suite -> usualAnywhere.addAll(suite.usualRows(children, ours)));
         Map<Entry, List<String>> chosen = new LinkedHashMap<>();
@@ -234,12 +247,18 @@ public final class SuiteRegistry {
         BenchServerProvider ours = suiteServers.ours();
         List<KvStoresBenchmark.Side> stores =
                 new ArrayList<>(List.of(new KvStoresBenchmark.Side(ours.name(), ours, Protocol.RESP, false)));
-        suiteServers.likeRedis().forEach(peer -> stores.add(new KvStoresBenchmark.Side(title(peer), peer, Protocol.RESP, false)));
-        suiteServers.peer("memcached")
-                .ifPresent(peer -> stores.add(new KvStoresBenchmark.Side(peer.name(), peer, Protocol.MEMCACHED, false)));
-        suiteServers.peer("hazelcast")
+        suiteServers
+                .likeRedis()
+                .forEach(peer -> stores.add(new KvStoresBenchmark.Side(title(peer), peer, Protocol.RESP, false)));
+        suiteServers
+                .peer("memcached")
+                .ifPresent(
+                        peer -> stores.add(new KvStoresBenchmark.Side(peer.name(), peer, Protocol.MEMCACHED, false)));
+        suiteServers
+                .peer("hazelcast")
                 .ifPresent(peer -> stores.add(new KvStoresBenchmark.Side(title(peer), peer, Protocol.HAZELCAST, true)));
-        suiteServers.peer("infinispan")
+        suiteServers
+                .peer("infinispan")
                 .ifPresent(peer -> stores.add(new KvStoresBenchmark.Side(title(peer), peer, Protocol.RESP, true)));
         return new Plan(ours, suiteServers.likeRedis(), BenchmarkCatalogue.keys(stores));
     }
@@ -249,34 +268,46 @@ public final class SuiteRegistry {
         List<BenchmarkTarget> entrants = entrants(ours, new SynapQueueClient());
         suiteServers.peer("rabbitmq").ifPresent(rabbit -> {
             entrants.add(quorum(rabbit));
-            entrants.add(
-                    new BenchmarkTarget("RabbitMQ classic", rabbit, new AmqpQueueClient(AmqpQueueClient.Type.CLASSIC), true));
+            entrants.add(new BenchmarkTarget(
+                    "RabbitMQ classic", rabbit, new AmqpQueueClient(AmqpQueueClient.Type.CLASSIC), true));
         });
-        suiteServers.likeRedis()
-                .forEach(peer -> entrants.add(new BenchmarkTarget(title(peer) + " list", peer, new RedisListClient(), true)));
-        suiteServers.peer("nats")
-                .ifPresent(
-                        nats -> entrants.add(new BenchmarkTarget("NATS JetStream", nats, new JetStreamQueueClient(), false)));
+        suiteServers
+                .likeRedis()
+                .forEach(peer ->
+                        entrants.add(new BenchmarkTarget(title(peer) + " list", peer, new RedisListClient(), true)));
+        suiteServers
+                .peer("nats")
+                .ifPresent(nats ->
+                        entrants.add(new BenchmarkTarget("NATS JetStream", nats, new JetStreamQueueClient(), false)));
         return new Plan(ours, List.of(), BenchmarkCatalogue.queue(entrants));
     }
 
     private static Plan streams(SuiteServers suiteServers) {
         BenchServerProvider ours = suiteServers.ours();
         List<BenchmarkTarget> entrants = entrants(ours, new RespStreamClient());
-        suiteServers.likeRedis().forEach(peer -> entrants.add(new BenchmarkTarget(title(peer), peer, new RespStreamClient(), true)));
-        suiteServers.peer("nats")
-                .ifPresent(
-                        nats -> entrants.add(new BenchmarkTarget("NATS JetStream", nats, new JetStreamStreamClient(), false)));
-        suiteServers.peer("kafka")
+        suiteServers
+                .likeRedis()
+                .forEach(peer -> entrants.add(new BenchmarkTarget(title(peer), peer, new RespStreamClient(), true)));
+        suiteServers
+                .peer("nats")
+                .ifPresent(nats ->
+                        entrants.add(new BenchmarkTarget("NATS JetStream", nats, new JetStreamStreamClient(), false)));
+        suiteServers
+                .peer("kafka")
                 .ifPresent(kafka -> entrants.add(new BenchmarkTarget("Kafka", kafka, new KafkaStreamClient(), true)));
         return new Plan(ours, suiteServers.likeRedis(), BenchmarkCatalogue.stream(entrants));
     }
 
     private static Plan pubSub(SuiteServers suiteServers) {
         BenchServerProvider ours = suiteServers.ours();
-        List<FanoutBenchmark.Side> sides = new ArrayList<>(List.of(new FanoutBenchmark.Side(ours.name(), ours, new RespDialect())));
-        suiteServers.likeRedis().forEach(peer -> sides.add(new FanoutBenchmark.Side(title(peer), peer, new RespDialect())));
-        suiteServers.peer("nats").ifPresent(nats -> sides.add(new FanoutBenchmark.Side("NATS", nats, new NatsDialect())));
+        List<FanoutBenchmark.Side> sides =
+                new ArrayList<>(List.of(new FanoutBenchmark.Side(ours.name(), ours, new RespDialect())));
+        suiteServers
+                .likeRedis()
+                .forEach(peer -> sides.add(new FanoutBenchmark.Side(title(peer), peer, new RespDialect())));
+        suiteServers
+                .peer("nats")
+                .ifPresent(nats -> sides.add(new FanoutBenchmark.Side("NATS", nats, new NatsDialect())));
         return new Plan(ours, List.of(), BenchmarkCatalogue.pubsub(sides));
     }
 
@@ -294,9 +325,13 @@ public final class SuiteRegistry {
         BenchServerProvider cluster = suiteServers.ours(MEMBERS);
         List<BenchmarkTarget> keys = entrants(cluster, KeyWriteClient.resp());
         List<BenchmarkTarget> queues = entrants(cluster, new SynapQueueClient());
-        suiteServers.peer("etcd", MEMBERS).ifPresent(etcd -> keys.add(new BenchmarkTarget("etcd", etcd, KeyWriteClient.etcd(), true)));
-        suiteServers.peer("hazelcast", MEMBERS)
-                .ifPresent(peer -> keys.add(new BenchmarkTarget("Hazelcast in memory", peer, KeyWriteClient.hazelcast(), false)));
+        suiteServers
+                .peer("etcd", MEMBERS)
+                .ifPresent(etcd -> keys.add(new BenchmarkTarget("etcd", etcd, KeyWriteClient.etcd(), true)));
+        suiteServers
+                .peer("hazelcast", MEMBERS)
+                .ifPresent(peer ->
+                        keys.add(new BenchmarkTarget("Hazelcast in memory", peer, KeyWriteClient.hazelcast(), false)));
         suiteServers.peer("rabbitmq", MEMBERS).ifPresent(rabbit -> queues.add(quorum(rabbit)));
         return new Plan(cluster, List.of(suiteServers.ours()), BenchmarkCatalogue.cluster(keys, queues));
     }

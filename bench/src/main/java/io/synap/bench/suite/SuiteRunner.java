@@ -1,10 +1,10 @@
 package io.synap.bench.suite;
 
 import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.row.BenchmarkRow;
 import io.synap.bench.row.BenchmarkEnvironment;
-import io.synap.bench.server.ComparedServerSelection;
+import io.synap.bench.row.BenchmarkRow;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.ComparedServerSelection;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -26,7 +26,8 @@ public final class SuiteRunner {
     private final SuiteRunOptions request;
     private final PrintWriter progress;
 
-    public SuiteRunner(ChildProcessRegistry children, SuiteServers.Ours ours, SuiteRunOptions request, PrintWriter progress) {
+    public SuiteRunner(
+            ChildProcessRegistry children, SuiteServers.Ours ours, SuiteRunOptions request, PrintWriter progress) {
         this.children = children;
         this.ours = ours;
         this.request = request;
@@ -34,7 +35,8 @@ public final class SuiteRunner {
     }
 
     /** @param rows names from {@link SuiteRegistry.Entry#rows} */
-    public Outcome run(SuiteRegistry.Entry suite, List<String> rows, ComparedServerSelection peers) throws InterruptedException {
+    public Outcome run(SuiteRegistry.Entry suite, List<String> rows, ComparedServerSelection peers)
+            throws InterruptedException {
         SuiteServers suiteServers = new SuiteServers(children, ours, peers);
         var _ = suite.planner().apply(suiteServers);
         suiteServers.notes().forEach(this::say);
@@ -60,13 +62,16 @@ public final class SuiteRunner {
     }
 
     /** Adds the result of the row, and one failure for each peer that has failed in it. */
-    private void measure(SuiteRegistry.Entry suite, String name, ComparedServerSelection peers, List<BenchmarkRowResult> results)
+    private void measure(
+            SuiteRegistry.Entry suite, String name, ComparedServerSelection peers, List<BenchmarkRowResult> results)
             throws InterruptedException {
         SuiteServers suiteServers = new SuiteServers(children, ours, peers);
         SuiteRegistry.Plan plan = suite.planner().apply(suiteServers);
-        BenchmarkEnvironment stage = new BenchmarkEnvironment(children, plan.ours(), plan.theirs(), suite.settings(request), progress);
+        BenchmarkEnvironment stage =
+                new BenchmarkEnvironment(children, plan.ours(), plan.theirs(), suite.settings(request), progress);
         BenchmarkRow row = plan.rows().get(name);
-        BenchmarkRowResult result = row == null ? new BenchmarkRowResult.Skipped(name, "it needs a peer") : measure(row, stage);
+        BenchmarkRowResult result =
+                row == null ? new BenchmarkRowResult.Skipped(name, "it needs a peer") : measure(row, stage);
         Optional<String> peer = stage.turn().filter(suiteServers.used()::containsKey);
         if (result instanceof BenchmarkRowResult.Failed failed && peer.isPresent()) {
             say("  " + peer.get() + " has failed, so the row is measured without it: " + failed.reason());
@@ -77,7 +82,8 @@ public final class SuiteRunner {
         }
     }
 
-    private static BenchmarkRowResult measure(BenchmarkRow row, BenchmarkEnvironment stage) throws InterruptedException {
+    private static BenchmarkRowResult measure(BenchmarkRow row, BenchmarkEnvironment stage)
+            throws InterruptedException {
         Optional<String> obstacle = row.obstacle(stage);
         if (obstacle.isPresent()) {
             return new BenchmarkRowResult.Skipped(row.name(), obstacle.get());

@@ -1,7 +1,7 @@
 package io.synap.bench.suite;
 
-import io.synap.bench.server.ComparedServerSelection;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.ComparedServerSelection;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

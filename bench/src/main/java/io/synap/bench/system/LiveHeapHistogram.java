@@ -19,7 +19,8 @@ public record LiveHeapHistogram(Map<String, Long> bytesByClass) {
     private static final String FILLER = "jdk.internal.vm.Filler";
 
     /** Stops the JVM for a collection and a walk through its heap. */
-    public static LiveHeapHistogram of(ChildProcessRegistry children, long pid) throws IOException, InterruptedException {
+    public static LiveHeapHistogram of(ChildProcessRegistry children, long pid)
+            throws IOException, InterruptedException {
         ProcessBuilder jcmd = new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
                 "-J-XX:TieredStopAtLevel=1",

@@ -32,7 +32,8 @@ public record MachineInfo(
         return describe(peers, workFolder, CpuPinning.NONE, clock);
     }
 
-    public static MachineInfo describe(String peers, Path workFolder, CpuPinning pinning, Clock clock) throws IOException {
+    public static MachineInfo describe(String peers, Path workFolder, CpuPinning pinning, Clock clock)
+            throws IOException {
         int pinned = pinning.servers().size() + pinning.generator().size();
         return new MachineInfo(
                 processorName(),

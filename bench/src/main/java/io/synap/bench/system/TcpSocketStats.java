@@ -17,7 +17,8 @@ public record TcpSocketStats(int count, long sentBytes) {
     private static final Pattern PROCESS = Pattern.compile("\\bpid=(\\d+),");
     private static final Pattern SENT = Pattern.compile("\\bbytes_sent:(\\d+)");
 
-    public static TcpSocketStats of(ChildProcessRegistry children, Set<Long> pids) throws IOException, InterruptedException {
+    public static TcpSocketStats of(ChildProcessRegistry children, Set<Long> pids)
+            throws IOException, InterruptedException {
         return parse(
                 ExecutableFinder.output(
                         children,

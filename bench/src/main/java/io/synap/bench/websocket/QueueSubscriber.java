@@ -1,8 +1,8 @@
 package io.synap.bench.websocket;
 
+import io.synap.bench.system.CpuTimeSample;
 import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ServerCpuClock;
-import io.synap.bench.system.CpuTimeSample;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -95,8 +95,9 @@ public final class QueueSubscriber {
         private byte[] ack = new byte[1 << 14];
 
         Session(String queue) {
-            ackBegin = JsonByteScanner.ascii("{\"command\":\"queue.ack\",\"request_id\":\"ack\",\"payload\":{\"queue\":\"" + queue
-                    + "\",\"receipts\":[");
+            ackBegin =
+                    JsonByteScanner.ascii("{\"command\":\"queue.ack\",\"request_id\":\"ack\",\"payload\":{\"queue\":\""
+                            + queue + "\",\"receipts\":[");
         }
 
         @Override
@@ -113,7 +114,9 @@ public final class QueueSubscriber {
             reserve(ackBegin.length + (to - from) + ACK_END.length);
             int length = append(ackBegin, 0, ackBegin.length, 0);
             int begin = length;
-            for (int at = JsonByteScanner.find(RECEIPT, bytes, from, to); at >= 0; at = JsonByteScanner.find(RECEIPT, bytes, at, to)) {
+            for (int at = JsonByteScanner.find(RECEIPT, bytes, from, to);
+                    at >= 0;
+                    at = JsonByteScanner.find(RECEIPT, bytes, at, to)) {
                 at += RECEIPT.length;
                 int end = at;
                 while (bytes[end] != '"') {
@@ -138,7 +141,8 @@ public final class QueueSubscriber {
         private void requireNew(byte[] bytes, int from, int to) {
             int id = Math.toIntExact(JsonByteScanner.number(bytes, from, to));
             if (ids.get(id) || bytes[to - 2] != '-' || bytes[to - 1] != '1') {
-                throw new MeasurementException("a message was received twice: " + JsonByteScanner.shown(bytes, from, to - from));
+                throw new MeasurementException(
+                        "a message was received twice: " + JsonByteScanner.shown(bytes, from, to - from));
             }
             ids.set(id);
         }
@@ -151,7 +155,8 @@ public final class QueueSubscriber {
                     throw new MeasurementException("an ack was refused");
                 }
                 acked.setRelease(acked.getPlain() + JsonByteScanner.number(bytes, done + DONE.length, to));
-            } else if (JsonByteScanner.find(SUBSCRIBED, bytes, from, to) < 0 || JsonByteScanner.find(SUCCESS, bytes, from, to) < 0) {
+            } else if (JsonByteScanner.find(SUBSCRIBED, bytes, from, to) < 0
+                    || JsonByteScanner.find(SUCCESS, bytes, from, to) < 0) {
                 throw unexpected(bytes, from, to);
             }
         }

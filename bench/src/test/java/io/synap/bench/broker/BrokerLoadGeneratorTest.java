@@ -71,7 +71,8 @@ class BrokerLoadGeneratorTest {
     void allPublishedMessagesAreTakenAndTheirNumberInTransitIsLimited() throws IOException, InterruptedException {
         Counter queue = new Counter();
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(2, 1, BATCH, 64, Duration.ZERO, WINDOW);
-        BrokerLoadGenerator.Outcome outcome = new BrokerLoadGenerator(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
+        BrokerLoadGenerator.Outcome outcome =
+                new BrokerLoadGenerator(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
 
         assertThat(outcome.published()).isPositive().isEqualTo(outcome.taken());
         assertThat(outcome.perSecond()).isPositive();
@@ -87,7 +88,8 @@ class BrokerLoadGeneratorTest {
     void withoutTakersConfirmedMessagesCount() throws IOException, InterruptedException {
         Counter queue = new Counter();
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(2, 0, BATCH, 1, Duration.ZERO, WINDOW);
-        BrokerLoadGenerator.Outcome outcome = new BrokerLoadGenerator(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
+        BrokerLoadGenerator.Outcome outcome =
+                new BrokerLoadGenerator(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
 
         assertThat(outcome.taken()).isZero();
         assertThat(outcome.published()).isEqualTo(queue.held.get());
@@ -97,7 +99,8 @@ class BrokerLoadGeneratorTest {
     @Test
     void aConnectionThatFailsFailsTheRunAndClosesTheOthers() {
         Counter queue = new Counter();
-        BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(2, 1, BATCH, 64, Duration.ZERO, Duration.ofMinutes(5));
+        BrokerLoadGenerator.Plan plan =
+                new BrokerLoadGenerator.Plan(2, 1, BATCH, 64, Duration.ZERO, Duration.ofMinutes(5));
         ConnectionOpener<BrokerConsumer> failing = () -> {
             BrokerConsumer taker = queue.taker();
             return new BrokerConsumer() {

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.ComparedServerSelection;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.ComparedServerSelection;
+import io.synap.bench.server.LaunchOptions;
+import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.LiveHeapHistogram;
 import java.io.IOException;
@@ -41,7 +41,8 @@ class PeerClientsTest {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             BenchServer server = start(children, "infinispan", 1);
             setAndGet(server, KvConnection.Protocol.RESP);
-            assertThat(LiveHeapHistogram.of(children, server.pid()).bytes()).isBetween(1L << 20, server.residentKib() << 10);
+            assertThat(LiveHeapHistogram.of(children, server.pid()).bytes())
+                    .isBetween(1L << 20, server.residentKib() << 10);
         }
     }
 
@@ -56,7 +57,8 @@ class PeerClientsTest {
     @Test
     void keysHaveThePartitionsThatHazelcastGivesThem() {
         assertThat(LongStream.of(0, 1, 42, 999_999)
-                        .mapToObj(key -> HazelcastMapClient.partition(BlockingRespConnection.ascii(LoadRequestEncoder.keyName(key)), 271)))
+                        .mapToObj(key -> HazelcastMapClient.partition(
+                                BlockingRespConnection.ascii(LoadRequestEncoder.keyName(key)), 271)))
                 .containsExactly(100, 89, 56, 47);
     }
 
@@ -110,7 +112,8 @@ class PeerClientsTest {
 
     private static BenchServer start(ChildProcessRegistry children, String name, int members)
             throws IOException, InterruptedException {
-        Optional<BenchServerProvider> source = ComparedServerSelection.parse(List.of("auto")).source(name, children, members);
+        Optional<BenchServerProvider> source =
+                ComparedServerSelection.parse(List.of("auto")).source(name, children, members);
         assumeTrue(source.isPresent(), name + " is not installed");
         BenchServer server =
                 source.orElseThrow().launch(LaunchOptions.of(PersistenceMode.EVERYSEC, children.temporaryFolder(name)));

@@ -35,7 +35,9 @@ final class ScriptedServer implements AutoCloseable {
     private void serve(Socket socket) {
         try (socket) {
             InputStream in = socket.getInputStream();
-            for (List<String> words = LoopbackTestServer.command(in); !words.isEmpty(); words = LoopbackTestServer.command(in)) {
+            for (List<String> words = LoopbackTestServer.command(in);
+                    !words.isEmpty();
+                    words = LoopbackTestServer.command(in)) {
                 synchronized (commands) {
                     commands.add(words);
                 }

@@ -47,7 +47,10 @@ class PairedRunTest {
 
     @Test
     void aServerWhoseCompilerIsLateIsMeasuredWhenItIsDone() throws Exception {
-        long compiledAt = MeasurementDurations.SHORT.warmUpMax().minus(MeasurementDurations.SHORT.window()).toNanos();
+        long compiledAt = MeasurementDurations.SHORT
+                .warmUpMax()
+                .minus(MeasurementDurations.SHORT.window())
+                .toNanos();
 
         assertThat(compare(server(1, 0, compiledAt)).cpu().isSuspect())
                 .as("seed %d", SEED)

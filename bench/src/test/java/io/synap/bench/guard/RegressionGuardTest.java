@@ -2,13 +2,13 @@ package io.synap.bench.guard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.SuiteResults;
 import io.synap.bench.report.BenchmarkResultsFile;
 import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.PerformanceTarget;
+import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.SuiteResults;
 import io.synap.bench.system.MachineInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -83,10 +83,12 @@ class RegressionGuardTest {
     }
 
     private static BenchmarkMetric figure(String id, MetricDirection better, double ours, SampleSeries theirs) {
-        return new BenchmarkMetric(id, id, "unit", better, PerformanceTarget.none(), true, SampleSeries.of(ours), "Redis", theirs);
+        return new BenchmarkMetric(
+                id, id, "unit", better, PerformanceTarget.none(), true, SampleSeries.of(ours), "Redis", theirs);
     }
 
     private static SuiteResults results(BenchmarkMetric figure) {
-        return new SuiteResults(MACHINE, "", List.of(new BenchmarkRowResult.Measured("row", List.of(figure), List.of())));
+        return new SuiteResults(
+                MACHINE, "", List.of(new BenchmarkRowResult.Measured("row", List.of(figure), List.of())));
     }
 }

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RegressionVerdictTest {
-    private static final MachineInfo MACHINE = new MachineInfo("CPU", 2, "Linux", "25", "Redis 7", "ext4", "2026-01-02");
+    private static final MachineInfo MACHINE =
+            new MachineInfo("CPU", 2, "Linux", "25", "Redis 7", "ext4", "2026-01-02");
     private static final Map<String, String> VERSIONS = Map.of("redis", "Redis 7");
     private static final TrialResult BROKEN = new TrialResult.Failed(true, "error reply: <b>`@all`</b>\nmore");
 
@@ -28,13 +29,19 @@ class RegressionVerdictTest {
 
     @Test
     void driftFromAnotherLoadOfRedisOnlyWarnsInTheFullSuite() {
-        RegressionVerdict.Rules brief = new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, RegressionSeverity.WARNING);
-        RegressionVerdict.Rules full = new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, RegressionSeverity.CRITICAL);
+        RegressionVerdict.Rules brief =
+                new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, RegressionSeverity.WARNING);
+        RegressionVerdict.Rules full =
+                new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, RegressionSeverity.CRITICAL);
 
         for (RegressionWorkload family : RegressionWorkload.ALL) {
             boolean isAnother = List.of("http", "ws", "logs").contains(family.name());
             assertThat(family.rules(brief))
-                    .isEqualTo(isAnother ? new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, RegressionSeverity.FINE) : brief);
+                    .isEqualTo(
+                            isAnother
+                                    ? new RegressionVerdict.Rules(
+                                            3, RegressionSeverity.CRITICAL, RegressionSeverity.FINE)
+                                    : brief);
             assertThat(family.rules(full)).isEqualTo(isAnother ? brief : full);
         }
     }
@@ -71,7 +78,8 @@ class RegressionVerdictTest {
         assertThat(verdict(RegressionSeverity.WARNING, drifted).isOpen()).isFalse();
         assertThat(verdict(RegressionSeverity.WARNING, drifted).severity()).isEqualTo(RegressionSeverity.WARNING);
         assertThat(verdict(RegressionSeverity.CRITICAL, drifted).isOpen()).isTrue();
-        assertThat(verdict(RegressionSeverity.CRITICAL, drifted, drifted).severity()).isEqualTo(RegressionSeverity.FAILURE);
+        assertThat(verdict(RegressionSeverity.CRITICAL, drifted, drifted).severity())
+                .isEqualTo(RegressionSeverity.FAILURE);
         assertThat(verdict(RegressionSeverity.FINE, drifted).severity()).isEqualTo(RegressionSeverity.FINE);
     }
 
@@ -80,7 +88,8 @@ class RegressionVerdictTest {
         TrialResult other = new TrialResult.Failed(false, "unknown command");
         TrialResult fine = run(1, 1, 1);
 
-        assertThat(report(verdict(RegressionSeverity.FINE, BROKEN, BROKEN)).exitCode()).isEqualTo(3);
+        assertThat(report(verdict(RegressionSeverity.FINE, BROKEN, BROKEN)).exitCode())
+                .isEqualTo(3);
         assertThat(report(verdict(RegressionSeverity.FINE, BROKEN, fine, fine)).exitCode())
                 .isZero();
         assertThat(report(verdict(RegressionSeverity.FINE, other, other, other)).exitCode())
@@ -127,11 +136,15 @@ class RegressionVerdictTest {
 
     private static RegressionVerdict verdict(RegressionSeverity driftMax, TrialResult... runs) {
         return new RegressionVerdict(
-                "kv", List.of(runs), Map.of("redis", 1.0), new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, driftMax));
+                "kv",
+                List.of(runs),
+                Map.of("redis", 1.0),
+                new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, driftMax));
     }
 
     private static TrialResult run(double cpu, double time, double redis) {
-        return new TrialResult.Measured(new PairedRun.Result(about(cpu), about(time), 1, cpu), Map.of("redis", about(redis)));
+        return new TrialResult.Measured(
+                new PairedRun.Result(about(cpu), about(time), 1, cpu), Map.of("redis", about(redis)));
     }
 
     private static CostRatioEstimate about(double factor) {

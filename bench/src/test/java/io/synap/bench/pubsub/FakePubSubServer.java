@@ -41,7 +41,9 @@ final class FakePubSubServer implements AutoCloseable {
         sockets.add(socket);
         try (socket) {
             InputStream in = new BufferedInputStream(socket.getInputStream());
-            for (List<String> words = LoopbackTestServer.command(in); !words.isEmpty(); words = LoopbackTestServer.command(in)) {
+            for (List<String> words = LoopbackTestServer.command(in);
+                    !words.isEmpty();
+                    words = LoopbackTestServer.command(in)) {
                 send(socket, answer(socket, words));
             }
         } catch (IOException clientHasGone) {

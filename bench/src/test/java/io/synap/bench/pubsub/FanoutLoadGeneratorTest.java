@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.NatsLauncher;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.RedisLauncher;
-import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.system.ChildProcessRegistry;
-import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ExecutableFinder;
+import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,10 +72,12 @@ class FanoutLoadGeneratorTest {
         }
     }
 
-    private void everySubject(BenchServerProvider source, PubSubDialect dialect) throws IOException, InterruptedException {
+    private void everySubject(BenchServerProvider source, PubSubDialect dialect)
+            throws IOException, InterruptedException {
         try (BenchServer server = source.launch(LaunchOptions.of(PersistenceMode.NONE, folder))) {
             server.awaitReady(Duration.ofSeconds(30));
-            for (PubSubTopology subject : List.of(PubSubTopology.oneChannel(), PubSubTopology.patterns(200), PubSubTopology.channels(320))) {
+            for (PubSubTopology subject :
+                    List.of(PubSubTopology.oneChannel(), PubSubTopology.patterns(200), PubSubTopology.channels(320))) {
                 assertThat(run(subject, 4, dialect, server.port()).deliveries()).isPositive();
             }
         }
@@ -83,12 +85,13 @@ class FanoutLoadGeneratorTest {
 
     private static void runUntilFailure(PubSubTopology subject, int subscribers, FakePubSubServer server)
             throws IOException, InterruptedException {
-        FanoutLoadGenerator.Plan plan =
-                new FanoutLoadGenerator.Plan(subject, subscribers, PIPELINE, AHEAD_BYTES, Duration.ZERO, Duration.ofMinutes(1));
+        FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(
+                subject, subscribers, PIPELINE, AHEAD_BYTES, Duration.ZERO, Duration.ofMinutes(1));
         var _ = new FanoutLoadGenerator(plan, new RespDialect(), server.port(), () -> 0).run();
     }
 
-    private static FanoutLoadGenerator.Outcome run(PubSubTopology subject, int subscribers, PubSubDialect dialect, int port)
+    private static FanoutLoadGenerator.Outcome run(
+            PubSubTopology subject, int subscribers, PubSubDialect dialect, int port)
             throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
             FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(

@@ -20,8 +20,11 @@ class BenchmarkReportTest {
             new LineChartData.Axis("throughput", "op/s", false),
             new LineChartData.Axis("p99", "ms", true),
             List.of(
-                    new LineChartData.Line("synap", List.of(new LineChartData.Point(0, 0.1), new LineChartData.Point(60_000, 10))),
-                    new LineChartData.Line("a|b", List.of(new LineChartData.Point(30_000, 0), new LineChartData.Point(Double.NaN, 1)))));
+                    new LineChartData.Line(
+                            "synap", List.of(new LineChartData.Point(0, 0.1), new LineChartData.Point(60_000, 10))),
+                    new LineChartData.Line(
+                            "a|b",
+                            List.of(new LineChartData.Point(30_000, 0), new LineChartData.Point(Double.NaN, 1)))));
     private static final BenchmarkRowResult LATENCY = new BenchmarkRowResult.Measured(
             "latency",
             List.of(),
@@ -42,8 +45,11 @@ class BenchmarkReportTest {
         report.writeJson(file);
 
         assertThat(BenchmarkResultsFile.readSuites(file))
-                .isEqualTo(Map.of(BenchmarkSuite.KV, results(LATENCY), BenchmarkSuite.QUEUE, ExampleResults.amongSeveral()));
-        assertThat(BenchmarkResultsFile.read(file).rows()).extracting(BenchmarkRowResult::row).containsExactly("latency", "everysec");
+                .isEqualTo(Map.of(
+                        BenchmarkSuite.KV, results(LATENCY), BenchmarkSuite.QUEUE, ExampleResults.amongSeveral()));
+        assertThat(BenchmarkResultsFile.read(file).rows())
+                .extracting(BenchmarkRowResult::row)
+                .containsExactly("latency", "everysec");
     }
 
     @Test
@@ -73,8 +79,10 @@ class BenchmarkReportTest {
     @Test
     void aRowThatIsMeasuredAgainReplacesItsFailures() throws IOException {
         BenchmarkRowResult other = new BenchmarkRowResult.Skipped("http", "no wrk");
-        SuiteResults first =
-                results(new BenchmarkRowResult.Skipped("latency", "x"), new BenchmarkRowResult.Failed("latency with redis", "x"), other);
+        SuiteResults first = results(
+                new BenchmarkRowResult.Skipped("latency", "x"),
+                new BenchmarkRowResult.Failed("latency with redis", "x"),
+                other);
 
         assertThat(first.updatedBy(results(LATENCY)).rows()).containsExactly(LATENCY, other);
         MachineInfo larger = new MachineInfo("Some CPU", 16, "", "", "", "", "");
@@ -84,7 +92,8 @@ class BenchmarkReportTest {
 
     @Test
     void textFromServersStaysText() throws IOException {
-        BenchmarkReport report = report(BenchmarkSuite.KV, results(LATENCY, new BenchmarkRowResult.Failed("p1", "<script>\n# [a](b)")));
+        BenchmarkReport report =
+                report(BenchmarkSuite.KV, results(LATENCY, new BenchmarkRowResult.Failed("p1", "<script>\n# [a](b)")));
         report.writeManual(folder);
         report.writeHtml(folder.resolve("page.html"));
 
@@ -113,12 +122,14 @@ class BenchmarkReportTest {
 
     @Test
     void marksAreRoundAndEncloseTheValues() {
-        assertThat(ChartAxisScale.of(DoubleStream.of(25, 400).summaryStatistics(), true).marks())
+        assertThat(ChartAxisScale.of(DoubleStream.of(25, 400).summaryStatistics(), true)
+                        .marks())
                 .containsExactly(20.0, 50.0, 100.0, 200.0, 500.0);
         assertThat(ChartAxisScale.of(DoubleStream.of(10, 9_000).summaryStatistics(), true)
                         .marks())
                 .containsExactly(10.0, 100.0, 1e3, 1e4);
-        assertThat(ChartAxisScale.of(DoubleStream.of(-3, 7).summaryStatistics(), false).marks())
+        assertThat(ChartAxisScale.of(DoubleStream.of(-3, 7).summaryStatistics(), false)
+                        .marks())
                 .containsExactly(-4.0, -2.0, 0.0, 2.0, 4.0, 6.0, 8.0);
     }
 

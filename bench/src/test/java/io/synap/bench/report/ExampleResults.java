@@ -10,7 +10,8 @@ final class ExampleResults {
 
     private ExampleResults() {}
 
-    static BenchmarkMetric figure(String id, MetricDirection better, PerformanceTarget target, SampleSeries ours, SampleSeries theirs) {
+    static BenchmarkMetric figure(
+            String id, MetricDirection better, PerformanceTarget target, SampleSeries ours, SampleSeries theirs) {
         return new BenchmarkMetric(id, id, "unit", better, target, true, ours, "Redis", theirs);
     }
 

@@ -66,7 +66,9 @@ class ReportFormatsTest {
     @Test
     void withoutPeersThereIsNoChart() {
         SuiteResults alone = new SuiteResults(
-                ExampleResults.results().machine(), "./synap bench ws", List.of(new BenchmarkRowResult.Skipped("queue", "no queues")));
+                ExampleResults.results().machine(),
+                "./synap bench ws",
+                List.of(new BenchmarkRowResult.Skipped("queue", "no queues")));
 
         assertThat(MarkdownResultsWriter.render(BenchmarkSuite.WEBSOCKET, alone, "ws.svg"))
                 .startsWith("# Benchmarks: WebSockets\n\nSynap alone, measured with `./synap bench ws`.\n")

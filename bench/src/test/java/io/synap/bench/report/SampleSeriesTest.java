@@ -23,19 +23,38 @@ class SampleSeriesTest {
 
     @Test
     void ratioIsOfMediansAndJudgedByDirection() {
-        BenchmarkMetric fast =
-                ExampleResults.figure("a.throughput", MetricDirection.HIGHER, new PerformanceTarget.Ratio(2), SampleSeries.of(1, 40, 50), SampleSeries.of(20));
+        BenchmarkMetric fast = ExampleResults.figure(
+                "a.throughput",
+                MetricDirection.HIGHER,
+                new PerformanceTarget.Ratio(2),
+                SampleSeries.of(1, 40, 50),
+                SampleSeries.of(20));
         assertThat(fast.ratio()).hasValue(2);
         assertThat(fast.mark()).isEqualTo(BenchmarkMetric.Mark.PASS);
 
-        BenchmarkMetric dear = ExampleResults.figure("a.cpu", MetricDirection.LOWER, new PerformanceTarget.Ratio(0.6), SampleSeries.of(0.7), SampleSeries.of(1));
+        BenchmarkMetric dear = ExampleResults.figure(
+                "a.cpu",
+                MetricDirection.LOWER,
+                new PerformanceTarget.Ratio(0.6),
+                SampleSeries.of(0.7),
+                SampleSeries.of(1));
         assertThat(dear.mark()).isEqualTo(BenchmarkMetric.Mark.MISS);
 
-        BenchmarkMetric alone = ExampleResults.figure("a.cpu", MetricDirection.LOWER, new PerformanceTarget.Ratio(0.6), SampleSeries.of(0.7), SampleSeries.NONE);
+        BenchmarkMetric alone = ExampleResults.figure(
+                "a.cpu",
+                MetricDirection.LOWER,
+                new PerformanceTarget.Ratio(0.6),
+                SampleSeries.of(0.7),
+                SampleSeries.NONE);
         assertThat(alone.ratio()).isEmpty();
         assertThat(alone.mark()).isEqualTo(BenchmarkMetric.Mark.NOT_JUDGED);
 
-        BenchmarkMetric start = ExampleResults.figure("start", MetricDirection.LOWER, new PerformanceTarget.Own(1500), SampleSeries.of(1500), SampleSeries.NONE);
+        BenchmarkMetric start = ExampleResults.figure(
+                "start",
+                MetricDirection.LOWER,
+                new PerformanceTarget.Own(1500),
+                SampleSeries.of(1500),
+                SampleSeries.NONE);
         assertThat(start.mark()).isEqualTo(BenchmarkMetric.Mark.PASS);
     }
 }

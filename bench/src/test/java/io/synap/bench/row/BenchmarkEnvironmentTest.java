@@ -2,8 +2,8 @@ package io.synap.bench.row;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.PerformanceTarget;
 import io.synap.bench.server.RedisLauncher;
 import io.synap.bench.system.ChildProcessRegistry;
@@ -40,12 +40,15 @@ class BenchmarkEnvironmentTest {
         for (String server : List.of("synap", "redis", "valkey", "other")) {
             samples.add(server, "p64.set.p64.cpu", 1);
         }
-        List<BenchmarkMetric> figures = samples.forEachPeer(List.of(samples.figure("p64.set.p64.cpu", "", "", MetricDirection.LOWER)));
+        List<BenchmarkMetric> figures =
+                samples.forEachPeer(List.of(samples.figure("p64.set.p64.cpu", "", "", MetricDirection.LOWER)));
 
         assertThat(figures)
                 .extracting(BenchmarkMetric::id)
                 .containsExactly("p64.set.p64.cpu", "p64.set.p64.valkey.cpu", "p64.set.p64.other.cpu");
         PerformanceTarget target = PerformanceTargets.of("p64.set.p64.cpu");
-        assertThat(figures).extracting(BenchmarkMetric::target).containsExactly(target, target, PerformanceTarget.none());
+        assertThat(figures)
+                .extracting(BenchmarkMetric::target)
+                .containsExactly(target, target, PerformanceTarget.none());
     }
 }

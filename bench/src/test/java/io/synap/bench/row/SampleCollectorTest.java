@@ -2,10 +2,10 @@ package io.synap.bench.row;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.PerformanceTarget;
+import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.SynapLauncher;
 import java.util.List;
 import org.junit.jupiter.api.Test;

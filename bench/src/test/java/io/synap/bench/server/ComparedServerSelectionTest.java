@@ -28,8 +28,11 @@ class ComparedServerSelectionTest {
                 .hasMessageContaining("unknown peer reddis; the peers are [redis,");
         assertThatThrownBy(() -> ComparedServerSelection.parse(List.of("valkey=/no/such")))
                 .hasMessageContaining("no program at '/no/such'");
-        assertThatThrownBy(() -> ComparedServerSelection.parse(List.of("synap=/bin/sh"))).hasMessageContaining("is not synap");
-        assertThatThrownBy(() -> ComparedServerSelection.parse(List.of("../x=/bin/sh"))).hasMessageContaining("lower-case letters");
-        assertThatThrownBy(() -> ComparedServerSelection.parse(List.of("none", "redis"))).hasMessageContaining("cannot be combined");
+        assertThatThrownBy(() -> ComparedServerSelection.parse(List.of("synap=/bin/sh")))
+                .hasMessageContaining("is not synap");
+        assertThatThrownBy(() -> ComparedServerSelection.parse(List.of("../x=/bin/sh")))
+                .hasMessageContaining("lower-case letters");
+        assertThatThrownBy(() -> ComparedServerSelection.parse(List.of("none", "redis")))
+                .hasMessageContaining("cannot be combined");
     }
 }

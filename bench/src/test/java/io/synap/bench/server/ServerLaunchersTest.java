@@ -47,7 +47,7 @@ class ServerLaunchersTest {
         }
     }
 
-        @Test
+    @Test
     void anotherBuildReadsItsOwnConfigFile() throws IOException {
         Path config = Files.createFile(folder.resolve("config.yml"));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
@@ -57,7 +57,7 @@ class ServerLaunchersTest {
         }
     }
 
-@Test
+    @Test
     void theLauncherIsLookedForInAllFoldersAbove() {
         assertThat(SynapHome.above(Path.of("/opt/synap/bench/target/synap-bench.jar")))
                 .containsExactly(
@@ -79,7 +79,8 @@ class ServerLaunchersTest {
     void rabbitSharesNothingWithAnotherNodeOfTheMachine() {
         RabbitMqLauncher.Ports ports = new RabbitMqLauncher.Ports(7001, 7002, 7003);
 
-        assertThat(RabbitMqLauncher.configuration(ports, List.of(ports))).isEqualTo("listeners.tcp.1 = 127.0.0.1:7001\n");
+        assertThat(RabbitMqLauncher.configuration(ports, List.of(ports)))
+                .isEqualTo("listeners.tcp.1 = 127.0.0.1:7001\n");
         assertThat(RabbitMqLauncher.environment(ports, Path.of("/data"), Path.of("/data")))
                 .containsEntry("HOME", "/data") // of the cookie
                 .containsEntry("RABBITMQ_NODENAME", "bench-7001@localhost")

@@ -15,16 +15,18 @@ class AckedWriteVerifierTest {
     private static final long SECOND = 1_000_000_000L;
 
     private final SoakFindings findings = new SoakFindings(_ -> {});
-    private final AckedWriteVerifier ledger = new AckedWriteVerifier("keys", 7, AckedWriteVerifier.LossExemption.NONE, findings);
+    private final AckedWriteVerifier ledger =
+            new AckedWriteVerifier("keys", 7, AckedWriteVerifier.LossExemption.NONE, findings);
 
     @Test
     void ringFindsWritesThatTheStoreHasForgotten() throws Exception {
         Set<String> store = new HashSet<>();
-        WriteReadBackLoad ring = new WriteReadBackLoad(ledger, 5, (_, value) -> store.remove(value), (number, value) -> {
-            if (number != 3 && number != 18) {
-                store.add(value);
-            }
-        });
+        WriteReadBackLoad ring =
+                new WriteReadBackLoad(ledger, 5, (_, value) -> store.remove(value), (number, value) -> {
+                    if (number != 3 && number != 18) {
+                        store.add(value);
+                    }
+                });
         for (int i = 0; i < 20; i++) {
             ring.step();
         }

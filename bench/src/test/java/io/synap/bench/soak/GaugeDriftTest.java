@@ -43,7 +43,8 @@ class GaugeDriftTest {
 
     @Test
     void noiseAboveTheAllowanceIsNoLeak() {
-        assertThat(grows(LeakGauge.HEAP, i -> 30 + 0.2 * i + 9 * Math.sin(2.0 * i))).isFalse();
+        assertThat(grows(LeakGauge.HEAP, i -> 30 + 0.2 * i + 9 * Math.sin(2.0 * i)))
+                .isFalse();
     }
 
     @Test
@@ -81,10 +82,12 @@ class GaugeDriftTest {
         GaugeDriftTracker watch = new GaugeDriftTracker();
         for (int i = 0; i < 2 * SAMPLES; i++) {
             Optional<String> process = Optional.of(i < SAMPLES ? "first" : "second");
-            watch.add(new GaugeDriftTracker.Sample(i, "n0", process, Map.of(LeakGauge.HEAP, i < SAMPLES ? 30.0 + i : 30)));
+            watch.add(new GaugeDriftTracker.Sample(
+                    i, "n0", process, Map.of(LeakGauge.HEAP, i < SAMPLES ? 30.0 + i : 30)));
         }
         SoakPlan plan = new SoakPlan(Duration.ofHours(1), Duration.ZERO, 1, 100, Optional.empty(), true, false, 1);
-        SoakContext run = new SoakContext(plan, List.of(), new PlannedOutages(), new SoakFindings(_ -> {}), new StepLatencyRecorder());
+        SoakContext run = new SoakContext(
+                plan, List.of(), new PlannedOutages(), new SoakFindings(_ -> {}), new StepLatencyRecorder());
 
         List<BenchmarkRowResult> rows = new SoakVerdict(run, watch, stretch -> List.of("Leaked in " + stretch)).rows();
 

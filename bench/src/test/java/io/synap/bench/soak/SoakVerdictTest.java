@@ -12,8 +12,10 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 class SoakVerdictTest {
-    private final SoakPlan plan = new SoakPlan(Duration.ofHours(1), Duration.ZERO, 3, 160, Optional.empty(), true, false, 1);
-    private final SoakContext run = new SoakContext(plan, List.of(), new PlannedOutages(), new SoakFindings(_ -> {}), new StepLatencyRecorder());
+    private final SoakPlan plan =
+            new SoakPlan(Duration.ofHours(1), Duration.ZERO, 3, 160, Optional.empty(), true, false, 1);
+    private final SoakContext run = new SoakContext(
+            plan, List.of(), new PlannedOutages(), new SoakFindings(_ -> {}), new StepLatencyRecorder());
 
     @Test
     void aFamilyThatIsFarBehindIsAFaultAlthoughItsLatencyDoesNotGrow() {

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SuiteRegistryTest {
-    private static final List<SuiteRegistry.Entry> KV = List.of(SuiteRegistry.named("kv").orElseThrow());
+    private static final List<SuiteRegistry.Entry> KV =
+            List.of(SuiteRegistry.named("kv").orElseThrow());
 
     @TempDir
     Path folder;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.ResourceFootprint;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.ResourceFootprint;
 import io.synap.bench.server.ComparedServerSelection;
 import io.synap.bench.server.RedisLauncher;
 import io.synap.bench.system.ChildProcessRegistry;
@@ -25,12 +25,13 @@ class SuiteRunnerTest {
     void aPeerThatFailsDoesNotCostTheOtherFigures(@TempDir Path folder) throws InterruptedException {
         assumeTrue(ExecutableFinder.installed(RedisLauncher.PROGRAM));
         ComparedServerSelection peers = ComparedServerSelection.parse(List.of(
-                "broken=/bin/false", "valkey=" + ExecutableFinder.find(RedisLauncher.PROGRAM).orElseThrow()));
+                "broken=/bin/false",
+                "valkey=" + ExecutableFinder.find(RedisLauncher.PROGRAM).orElseThrow()));
         List<BenchmarkRowResult> rows;
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             SuiteRunOptions request = new SuiteRunOptions(1, true, 1_000L, 1, 1_000, 1);
-            SuiteRunner runner =
-                    new SuiteRunner(children, _ -> new RedisLauncher(children), request, new PrintWriter(new StringWriter()));
+            SuiteRunner runner = new SuiteRunner(
+                    children, _ -> new RedisLauncher(children), request, new PrintWriter(new StringWriter()));
             rows = runner.run(SuiteRegistry.named("kv").orElseThrow(), List.of("restart"), peers)
                     .rows();
         }

@@ -36,7 +36,8 @@ class CpuPinningTest {
     void aServerRunsOnItsCpus(@TempDir Path folder) throws IOException, InterruptedException {
         assumeTrue(ExecutableFinder.installed("taskset"));
         int cpu = CpuPinning.parse(ProcFile.allowedCpus()).getLast();
-        try (ChildProcessRegistry children = new ChildProcessRegistry(folder, new CpuPinning(List.of(cpu), List.of()))) {
+        try (ChildProcessRegistry children =
+                new ChildProcessRegistry(folder, new CpuPinning(List.of(cpu), List.of()))) {
             assertThat(children.start(new ProcessBuilder("cat", "/proc/self/status"))
                             .awaitSuccess("cat", Duration.ofMinutes(1)))
                     .contains("Cpus_allowed_list:\t" + cpu);

@@ -4,12 +4,12 @@ import static io.synap.cli.command.ResultPrinter.done;
 import static io.synap.cli.command.ResultPrinter.result;
 import static io.synap.cli.command.ResultPrinter.rows;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.RequestBuilder;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.SecretInput;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 
 /** The commands on users, API keys and roles. Stateless. */
 public final class AccountCommands {
-    private static final ResultPrinter MESSAGE = done(answer -> answer.get("message").text());
+    private static final ResultPrinter MESSAGE =
+            done(answer -> answer.get("message").text());
 
     private static final CliParameter<String> NAME = CliParameter.text("NAME", "username", "");
     private static final CliParameter<List<String>> ROLES = CliParameter.texts(

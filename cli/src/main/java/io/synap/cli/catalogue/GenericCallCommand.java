@@ -3,11 +3,11 @@ package io.synap.cli.catalogue;
 import static io.synap.cli.command.ResultPrinter.field;
 import static io.synap.cli.command.ResultPrinter.result;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.JsonRequestConverter;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.output.JsonValueFormatter;
 import io.synap.cli.output.PlainTextFormatter;
@@ -61,7 +61,8 @@ public final class GenericCallCommand {
                     request,
                     "following; Ctrl-C ends it",
                     (_, event) -> event.type() + "  "
-                            + PlainTextFormatter.escaped(JsonValueFormatter.of(new Value.Structure(event.members())), true));
+                            + PlainTextFormatter.escaped(
+                                    JsonValueFormatter.of(new Value.Structure(event.members())), true));
         }
         // Always over the WebSocket, because a route of HTTP cannot carry every kind of argument.
         Value reply = CliInvocation.await(run.client().command(name, request.make()));

@@ -1,14 +1,14 @@
 package io.synap.cli.changes;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.EventLineBuilder;
-import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.EventLineBuilder;
 import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.Locale;

@@ -1,15 +1,15 @@
 package io.synap.cli.collection;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CommandNode;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ResultPrinter;
+import io.synap.protocol.table.FieldType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMapping.Field;
 import io.synap.protocol.table.RespCommandMappings;
-import io.synap.protocol.table.FieldType;
 import io.synap.protocol.table.RespReplyConversion;
 import java.util.EnumSet;
 import java.util.List;
@@ -44,14 +44,16 @@ public final class CollectionCliCommands {
 
     private static CommandGroup withStats(String family, String description) {
         CommandGroup group = group(family, description);
-        group.command("stats", "Print figures about all keys of this type.").calls(family + ".stats", ResultPrinter.result());
+        group.command("stats", "Print figures about all keys of this type.")
+                .calls(family + ".stats", ResultPrinter.result());
         return group;
     }
 
     private static CommandGroup scripts() {
         CommandGroup group = group("script", "Run Lua scripts and transactions.");
         group.command("flush", "Empty the cache of scripts.").calls("script.flush", ResultPrinter.result());
-        group.command("kill", "Stop the long scripts that have not written.").calls("script.kill", ResultPrinter.result());
+        group.command("kill", "Stop the long scripts that have not written.")
+                .calls("script.kill", ResultPrinter.result());
         group.command("transaction", "Execute several commands as one. Exit code 1 if a watched key has changed.")
                 .with(CliParameter.json("COMMANDS", "commands", "A JSON list of {command, payload}."))
                 .with(CliParameter.json("--watch JSON", "watch", "The version that each of these keys must have."))
@@ -59,7 +61,8 @@ public final class CollectionCliCommands {
                         "--watch-rooms JSON", "watch_rooms", "The next offset that each of these rooms must have."))
                 .calls(
                         "transaction.run",
-                        ResultPrinter.result().okIf(result -> result.get("success").flag()));
+                        ResultPrinter.result()
+                                .okIf(result -> result.get("success").flag()));
         return group;
     }
 
@@ -107,7 +110,11 @@ public final class CollectionCliCommands {
             command.with(CliInvocation.WAIT);
         }
         RespCommandMapping.Result first = row.results().getFirst();
-        command.calls(row.name(), first.form() == RespReplyConversion.INTEGER ? ResultPrinter.number(first.name()) : ResultPrinter.result());
+        command.calls(
+                row.name(),
+                first.form() == RespReplyConversion.INTEGER
+                        ? ResultPrinter.number(first.name())
+                        : ResultPrinter.result());
     }
 
     private static CliParameter<?> parameter(String synopsis, Field field) {
@@ -134,7 +141,8 @@ public final class CollectionCliCommands {
             case SCORED -> CliParameter.json(synopsis, name, "A JSON list of {member, score}.");
             case LOCATIONS -> CliParameter.json(synopsis, name, "A JSON list of {member, lon, lat}.");
             case OPERATIONS ->
-                CliParameter.json(synopsis, name, "A JSON list of {operation, offset, width, signed, value, increment}.");
+                CliParameter.json(
+                        synopsis, name, "A JSON list of {operation, offset, width, signed, value, increment}.");
         };
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Value;
@@ -20,8 +20,8 @@ import java.util.function.Function;
  * @param size the number of lines in one request
  */
 public record BatchOptions(boolean isJson, long size, InputEncoding encoding) {
-    private static final CliParameter<Boolean> BATCH =
-            CliParameter.flag("--batch", "", "Read standard input: one JSON object per line, with the fields of the API.");
+    private static final CliParameter<Boolean> BATCH = CliParameter.flag(
+            "--batch", "", "Read standard input: one JSON object per line, with the fields of the API.");
     private static final CliParameter<Boolean> LINES =
             CliParameter.flag("--lines", "", "Read standard input: each line that is not blank is published as it is.");
     private static final CliParameter<Long> SIZE = CliParameter.number(
@@ -53,7 +53,8 @@ public record BatchOptions(boolean isJson, long size, InputEncoding encoding) {
                         lines -> client.command(
                                 command,
                                 run.argumentFields().objects(list, lines).make()));
-        run.output().done(new OutputObjectBuilder().number("published", published).make(), published + " " + noun);
+        run.output()
+                .done(new OutputObjectBuilder().number("published", published).make(), published + " " + noun);
         return ExitCodes.OK;
     }
 
@@ -100,6 +101,8 @@ public record BatchOptions(boolean isJson, long size, InputEncoding encoding) {
     }
 
     private RequestBuilder read(byte[] line, long number, String content) {
-        return isJson ? JsonRequestConverter.members(line, "line " + number) : new RequestBuilder().bytes(content, line);
+        return isJson
+                ? JsonRequestConverter.members(line, "line " + number)
+                : new RequestBuilder().bytes(content, line);
     }
 }

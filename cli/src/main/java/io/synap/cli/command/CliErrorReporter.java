@@ -1,7 +1,7 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.ColorChoice;
 import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.ColorChoice;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.text.FilePaths;

@@ -1,7 +1,7 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.JsonValueParser;
 import io.synap.cli.output.JsonValueFormatter;
+import io.synap.cli.output.JsonValueParser;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
@@ -144,7 +144,11 @@ public final class CliHttpClient {
      * @throws SynapClientException also for an event {@code error}, and if the response breaks
      */
     public static Value events(
-            CliInvocation run, String path, RequestBuilder arguments, Duration timeout, BiConsumer<String, Value> reader) {
+            CliInvocation run,
+            String path,
+            RequestBuilder arguments,
+            Duration timeout,
+            BiConsumer<String, Value> reader) {
         HttpRequest.Builder request = HttpRequest.newBuilder()
                 .header("Content-Type", "application/json")
                 .POST(BodyPublishers.ofString(JsonValueFormatter.of(arguments.scalars())));

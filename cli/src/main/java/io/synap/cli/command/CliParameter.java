@@ -117,7 +117,8 @@ public record CliParameter<T>(
     }
 
     /** Any of some words, with commas between them. */
-    public static CliParameter<List<String>> choices(String synopsis, String field, String description, String... words) {
+    public static CliParameter<List<String>> choices(
+            String synopsis, String field, String description, String... words) {
         return of(synopsis, ParameterType.anyOf(words), field, description);
     }
 

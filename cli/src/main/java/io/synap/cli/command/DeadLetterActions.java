@@ -1,7 +1,7 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.wire.Value;
 import java.time.Duration;
@@ -44,7 +44,8 @@ public record DeadLetterActions(String redriveCommand, String stateCommand, Stri
             CliParameter.flag("--no-wait", "", "Start the redrive and do not wait for its end.");
 
     /** An option of shared groups. */
-    public static final CliParameter<Boolean> RESUME = CliParameter.flag("--resume", "resume", "Resume a halted redrive.");
+    public static final CliParameter<Boolean> RESUME =
+            CliParameter.flag("--resume", "resume", "Resume a halted redrive.");
 
     public static boolean areFiltered(CliInvocation run) {
         return FILTER.stream().anyMatch(run::has);
@@ -86,8 +87,10 @@ public record DeadLetterActions(String redriveCommand, String stateCommand, Stri
         Value atOnce = started.get("redriven_at_once");
         if (!started.get("active").flag() && !atOnce.isNull()) {
             // The other fields may be about an earlier redrive.
-            Value done =
-                    new OutputObjectBuilder().value("redriven", atOnce).flag("halted", false).make();
+            Value done = new OutputObjectBuilder()
+                    .value("redriven", atOnce)
+                    .flag("halted", false)
+                    .make();
             return ResultPrinter.count("redriven", "given another try").print(run, done);
         }
         long total = areFiltered(run)

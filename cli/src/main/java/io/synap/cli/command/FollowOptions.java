@@ -1,7 +1,7 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.CliOutput;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import java.time.Duration;
@@ -14,7 +14,8 @@ import java.util.concurrent.Flow;
 public final class FollowOptions {
     private static final CliParameter<Long> COUNT =
             CliParameter.number("-n, --count N", "", "Stop after N events.").withDefault(0L);
-    private static final CliParameter<Duration> TIME = CliParameter.time("--for TIME", "", "Stop after a time such as 10s.");
+    private static final CliParameter<Duration> TIME =
+            CliParameter.time("--for TIME", "", "Stop after a time such as 10s.");
 
     public static final List<CliParameter<?>> ALL = List.of(COUNT, TIME);
 
@@ -29,7 +30,8 @@ public final class FollowOptions {
     }
 
     /** Subscribes, prints the note once the subscription is open, and then each event. */
-    public static int print(CliInvocation run, String command, RequestBuilder request, String note, EventFormat format) {
+    public static int print(
+            CliInvocation run, String command, RequestBuilder request, String note, EventFormat format) {
         CliOutput output = run.output();
         return follow(run, run.client().events(command, request.make()), event -> {
             if (event.type().equals(OPENED)) {

@@ -1,9 +1,9 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.ColorChoice;
-import io.synap.cli.output.CliOutput;
-import io.synap.cli.output.OutputFormat;
 import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.ColorChoice;
+import io.synap.cli.output.OutputFormat;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.text.FilePaths;
 import io.synap.protocol.text.NotTextException;
@@ -31,8 +31,8 @@ final class GlobalOptions {
             "Authorities that sign the server's certificate; default: $SYNAP_CACERT, then Java's.");
     private static final CliParameter<Path> CERTIFICATE = CliParameter.file(
             "--cert FILE", "", "Client certificate, for servers that ask for one; default: $SYNAP_CERT.");
-    private static final CliParameter<Path> KEY =
-            CliParameter.file("--cert-key FILE", "", "Private key of the client certificate; default: $SYNAP_CERT_KEY.");
+    private static final CliParameter<Path> KEY = CliParameter.file(
+            "--cert-key FILE", "", "Private key of the client certificate; default: $SYNAP_CERT_KEY.");
     private static final CliParameter<String> USER = CliParameter.text(
             "--user NAME", "", "User; the password is in $SYNAP_PASSWORD, or asked for. Default: $SYNAP_USER.");
     private static final CliParameter<Path> KEY_FILE =

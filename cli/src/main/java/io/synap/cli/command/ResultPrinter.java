@@ -1,7 +1,7 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.TableColumns;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.function.Function;
 import java.util.function.Predicate;

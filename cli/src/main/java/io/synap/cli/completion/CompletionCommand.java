@@ -1,8 +1,8 @@
 package io.synap.cli.completion;
 
-import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ResultPrinter;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;

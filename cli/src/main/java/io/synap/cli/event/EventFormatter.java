@@ -1,11 +1,11 @@
 package io.synap.cli.event;
 
 import io.synap.cli.command.JsonRequestConverter;
-import io.synap.cli.output.TableColumns;
-import io.synap.cli.output.EventLineBuilder;
-import io.synap.cli.output.OutputObjectBuilder;
-import io.synap.cli.output.JsonValueParser;
 import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.JsonValueParser;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import java.nio.charset.StandardCharsets;

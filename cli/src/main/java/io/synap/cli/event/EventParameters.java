@@ -26,7 +26,8 @@ public final class EventParameters {
                     "--keep-bytes BYTES",
                     "retention.bytes",
                     "Maximum size of all events, such as 64MB; 0 for no limit."),
-            CliParameter.time("--keep-for TIME", "retention.age_ms", "Maximum age of events, such as 7d; 0 for no limit."),
+            CliParameter.time(
+                    "--keep-for TIME", "retention.age_ms", "Maximum age of events, such as 7d; 0 for no limit."),
             CliParameter.choice(
                     "--compaction HOW",
                     "compaction",

@@ -4,10 +4,10 @@ import static io.synap.cli.command.ResultPrinter.done;
 import static io.synap.cli.command.ResultPrinter.result;
 import static io.synap.cli.command.ResultPrinter.rows;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.ListPaginator;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ListPaginator;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.time.Duration;
@@ -83,7 +83,8 @@ public final class GroupCommands {
     private static void addMembers(CommandGroup group) {
         group.command("join", "Join a group and print the assignment. Use heartbeat to stay a member.", GROUP)
                 .with(
-                        CliParameter.text("[MEMBER]", "member_id", "ID of the member; default: assigned by the server."),
+                        CliParameter.text(
+                                "[MEMBER]", "member_id", "ID of the member; default: assigned by the server."),
                         SESSION_TIMEOUT)
                 .calls("group.join", result());
         group.command("leave", "Leave a group. The other members take over the partitions.", GROUP, MEMBER)

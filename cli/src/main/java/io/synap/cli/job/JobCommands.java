@@ -1,7 +1,7 @@
 package io.synap.cli.job;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.TableColumns;
 import java.util.List;
@@ -16,9 +16,11 @@ public final class JobCommands {
             CliParameter.text("--time-zone ZONE", "time_zone", "Such as Europe/Berlin; UTC by default.");
     private static final CliParameter<String> CRON =
             CliParameter.text("--cron EXPRESSION", "cron", "Five fields, six with seconds, or a name such as @daily.");
-    private static final CliParameter<String> OF_TYPE = CliParameter.text("--type TYPE", "type", "Only those of this type.");
+    private static final CliParameter<String> OF_TYPE =
+            CliParameter.text("--type TYPE", "type", "Only those of this type.");
     private static final ResultPrinter OK = ResultPrinter.done("OK");
-    private static final ResultPrinter STARTED = ResultPrinter.done(run -> run.get("id").text());
+    private static final ResultPrinter STARTED =
+            ResultPrinter.done(run -> run.get("id").text());
 
     private static final List<CliParameter<?>> SETTINGS = List.of(
             CliParameter.text("--description TEXT", "description", "What its jobs do."),
@@ -58,7 +60,8 @@ public final class JobCommands {
                 .with(SETTINGS)
                 .calls(
                         "jobs.create_type",
-                        ResultPrinter.done(made -> made.get("secret").textIfAny().orElse("OK")));
+                        ResultPrinter.done(
+                                made -> made.get("secret").textIfAny().orElse("OK")));
         jobs.command("show", "Show a type of job.", TYPE).calls("jobs.get_type", ResultPrinter.result());
         jobs.command("change", "Change a type of job.", TYPE).with(SETTINGS).calls("jobs.update_type", OK);
         jobs.command("delete", "Delete a type of job with its queue and its history.", TYPE)
@@ -66,7 +69,8 @@ public final class JobCommands {
         jobs.command("run", "Publish a job, and print its id.", TYPE, PAYLOAD)
                 .with(
                         CliParameter.time("--delay TIME", "delay_ms", "Time until a worker can receive it."),
-                        CliParameter.text("--once KEY", "key", "Publish nothing if the history has a job with this key."),
+                        CliParameter.text(
+                                "--once KEY", "key", "Publish nothing if the history has a job with this key."),
                         CliParameter.text("--correlation-id ID", "correlation_id", "Chain that the job belongs to."),
                         CliParameter.text("--causation-id ID", "causation_id", "What has caused the job."))
                 .calls("jobs.run", STARTED);

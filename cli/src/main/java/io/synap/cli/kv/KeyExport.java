@@ -1,9 +1,9 @@
 package io.synap.cli.kv;
 
-import io.synap.cli.command.ClientCommand;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ClientCommand;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.command.ValueArgument;
 import io.synap.cli.output.JsonValueFormatter;

@@ -1,11 +1,11 @@
 package io.synap.cli.kv;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.InputEncoding;
 import io.synap.cli.command.InputLineReader;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ValueArgument;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
@@ -20,7 +20,8 @@ import java.util.Optional;
 final class KeyImport {
     private static final CliParameter<Path> FILE =
             CliParameter.file("[FILE]", "", "File to read; default: standard input, also as -.");
-    private static final CliParameter<Boolean> ONLY_IF_ABSENT = CliParameter.flag("--nx", "", "Do not change existing keys.");
+    private static final CliParameter<Boolean> ONLY_IF_ABSENT =
+            CliParameter.flag("--nx", "", "Do not change existing keys.");
 
     private KeyImport() {}
 

@@ -6,19 +6,19 @@ import static io.synap.cli.command.ResultPrinter.field;
 import static io.synap.cli.command.ResultPrinter.number;
 import static io.synap.cli.command.ResultPrinter.result;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
+import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.EventLineBuilder;
 import io.synap.cli.output.OutputObjectBuilder;
-import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.PlainTextFormatter;
-import io.synap.cli.output.AnsiStyle;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import io.synap.protocol.text.Durations;
@@ -48,7 +48,8 @@ public final class KvCommands {
             CliParameter.instant("--at INSTANT", "expire_at_ms", "Time of expiry, such as 2030-01-31T12:00:00Z.");
     private static final CliParameter<Duration> LIFETIME =
             CliParameter.time("[TIME]", "ttl_ms", "Time to live, such as 30s.");
-    private static final CliParameter<Boolean> PERSIST = CliParameter.flag("--persist", "persist", "Remove the expiry.");
+    private static final CliParameter<Boolean> PERSIST =
+            CliParameter.flag("--persist", "persist", "Remove the expiry.");
     private static final CliParameter<Boolean> PRINT_OLD = CliParameter.flag("--get", "get", "Print the old value.");
     private static final CliParameter<Long> AMOUNT =
             CliParameter.number("--by N", "amount", "Amount; default: 1.").withDefault(1L);
@@ -56,7 +57,8 @@ public final class KvCommands {
             CliParameter.pairs("KEY=VALUE...", "", "VALUE is text, - for standard input, or @FILE for a file.");
     private static final CliParameter<Boolean> NONE_EXISTS =
             CliParameter.flag("--nx", "", "Only if none of the keys exists.");
-    private static final CliParameter<Boolean> NO_DESTINATION = CliParameter.flag("--nx", "", "Only if TO does not exist.");
+    private static final CliParameter<Boolean> NO_DESTINATION =
+            CliParameter.flag("--nx", "", "Only if TO does not exist.");
     private static final CliParameter<String> PATTERN = CliParameter.text(
                     "[PATTERN]", "pattern", "A pattern such as user:*; default: all keys.")
             .withDefault("*");

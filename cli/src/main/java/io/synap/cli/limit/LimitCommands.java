@@ -1,7 +1,7 @@
 package io.synap.cli.limit;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ResultPrinter;
 
 /** The commands on rate limiters. Stateless. */
@@ -19,7 +19,8 @@ public final class LimitCommands {
                 .with(CliParameter.number("--quantity N", "quantity", "How many times it counts; default: 1."))
                 .calls(
                         "limit.take",
-                        ResultPrinter.result().okIf(taken -> taken.get("allowed").flag()));
+                        ResultPrinter.result()
+                                .okIf(taken -> taken.get("allowed").flag()));
         return limit;
     }
 }

@@ -4,9 +4,9 @@ import static io.synap.cli.command.ResultPrinter.done;
 import static io.synap.cli.command.ResultPrinter.result;
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
@@ -18,7 +18,8 @@ final class AiCommands {
 
     static CommandGroup group() {
         CommandGroup ai = new CommandGroup("ai", "Choose and check the AI providers of projects.");
-        TableColumns available = new TableColumns().column("provider").column("type").column("model");
+        TableColumns available =
+                new TableColumns().column("provider").column("type").column("model");
         ai.command("show", "Show the providers of a project, and those of the server.", PROJECT)
                 .calls("logs.get_ai", (run, shown) -> {
                     if (!run.output().isJson()) {

@@ -1,7 +1,7 @@
 package io.synap.cli.logs;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.TableColumns;
 import java.util.List;
@@ -137,7 +137,8 @@ final class AlertCommands {
                 .with(CHANNEL)
                 .calls(
                         "logs.create_channel",
-                        ResultPrinter.done(made -> made.get("secret").textIfAny().orElse("OK")));
+                        ResultPrinter.done(
+                                made -> made.get("secret").textIfAny().orElse("OK")));
         channels.command("show", "Show a channel with the state of its queue.", PROJECT, ID)
                 .calls("logs.get_channel", ResultPrinter.result());
         channels.command("change", "Change a channel.", PROJECT, ID)

@@ -2,16 +2,16 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.SubscriptionReader;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ResultPrinter;
-import io.synap.cli.output.TableColumns;
-import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.command.SubscriptionReader;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

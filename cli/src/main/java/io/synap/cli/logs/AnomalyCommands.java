@@ -2,9 +2,9 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.time.Duration;
@@ -50,7 +50,8 @@ final class AnomalyCommands {
                                 "value",
                                 "silence"),
                         CliParameter.time("--window TIME", "window_ms", "Compare counts in windows of this length."),
-                        CliParameter.time("--history TIME", "history_ms", "The baseline before the range; default: 28d."),
+                        CliParameter.time(
+                                "--history TIME", "history_ms", "The baseline before the range; default: 28d."),
                         CliParameter.text(
                                 "--session NAME", "session", "The attribute that names a session; default: trace_id."))
                 .with(LogReadCommands.filters())

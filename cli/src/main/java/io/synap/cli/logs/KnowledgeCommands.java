@@ -8,13 +8,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.io.IOException;
@@ -30,7 +30,8 @@ import java.util.stream.Collectors;
 final class KnowledgeCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
     private static final CliParameter<String> TAG = CliParameter.text("--tag TAG", "tag", "Only those with this tag.");
-    private static final CliParameter<Long> VERSION = CliParameter.number("--at-version N", "version", "A former version.");
+    private static final CliParameter<Long> VERSION =
+            CliParameter.number("--at-version N", "version", "A former version.");
     private static final CliParameter<Long> EXPECTED =
             CliParameter.number("--if-version N", "expected_version", "Refuse it if the entry has another version.");
     private static final CliParameter<String> ENTRIES =
@@ -78,7 +79,9 @@ final class KnowledgeCommands {
                 .lists(
                         "logs.knowledge.list_public",
                         new TableColumns().column("id").column("tags").column("title"));
-        knowledge.command("show", "Show an entry.", PROJECT, ID, VERSION).calls("logs.knowledge.get", ResultPrinter.result());
+        knowledge
+                .command("show", "Show an entry.", PROJECT, ID, VERSION)
+                .calls("logs.knowledge.get", ResultPrinter.result());
         knowledge
                 .command("versions", "List the versions of an entry.", PROJECT, ID)
                 .lists(
@@ -103,7 +106,11 @@ final class KnowledgeCommands {
                 .calls("logs.knowledge.create", version);
         knowledge
                 .command(
-                        "change", "Change an entry.", PROJECT, ID, CliParameter.text("--title TEXT", "title", "One line."))
+                        "change",
+                        "Change an entry.",
+                        PROJECT,
+                        ID,
+                        CliParameter.text("--title TEXT", "title", "One line."))
                 .with(CONTENT)
                 .with(EXPECTED)
                 .calls("logs.knowledge.update", version);

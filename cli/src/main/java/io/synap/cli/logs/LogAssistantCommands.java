@@ -2,16 +2,16 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
-import io.synap.cli.command.InputEncoding;
-import io.synap.cli.command.InputLineReader;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.InputEncoding;
+import io.synap.cli.command.InputLineReader;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.JsonValueFormatter;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.JsonValueFormatter;
 import io.synap.cli.output.PlainTextFormatter;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
@@ -114,8 +114,8 @@ final class LogAssistantCommands {
                     prompt.get("system").text() + "\n\n" + prompt.get("message").text());
             return "";
         }
-        Value done =
-                CliHttpClient.events(run, path, request.flag("stream", true), run.deadlineOr(DEADLINE), (type, data) -> {
+        Value done = CliHttpClient.events(
+                run, path, request.flag("stream", true), run.deadlineOr(DEADLINE), (type, data) -> {
                     if (!output.isJson()) {
                         String text = type.equals("reset")
                                 ? "\n[The model's answer has broken off.]\n\n"

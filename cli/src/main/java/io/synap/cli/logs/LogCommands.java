@@ -3,13 +3,13 @@ package io.synap.cli.logs;
 import static io.synap.cli.command.ResultPrinter.done;
 import static io.synap.cli.command.ResultPrinter.result;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
-import io.synap.cli.output.TableColumns;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -81,7 +81,11 @@ public final class LogCommands {
                 .with(SETTINGS)
                 .calls("logs.update_project", done("OK"));
         projects.command(
-                        "delete", "Hide a project until it is restored, or remove it.", PROJECT, HARD, ConfirmationPrompt.YES)
+                        "delete",
+                        "Hide a project until it is restored, or remove it.",
+                        PROJECT,
+                        HARD,
+                        ConfirmationPrompt.YES)
                 .runs(run -> delete(run, "logs.delete_project", "the project with all its records"));
         projects.command("restore", "Restore a project that was deleted softly.", PROJECT)
                 .calls("logs.restore_project", done("OK"));
@@ -103,7 +107,13 @@ public final class LogCommands {
                                 .instant("created", "created_ms"));
         files.command("show", "Show a file with the progress of its upload.", PROJECT, id)
                 .calls("logs.get_file", result());
-        files.command("delete", "Hide a file and its records, or remove them.", PROJECT, id, HARD, ConfirmationPrompt.YES)
+        files.command(
+                        "delete",
+                        "Hide a file and its records, or remove them.",
+                        PROJECT,
+                        id,
+                        HARD,
+                        ConfirmationPrompt.YES)
                 .runs(run -> delete(run, "logs.delete_file", "the file with all its records"));
         return files;
     }

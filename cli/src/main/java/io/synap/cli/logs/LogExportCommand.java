@@ -1,10 +1,10 @@
 package io.synap.cli.logs;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.ValueArgument;
 import io.synap.cli.output.OutputObjectBuilder;
 import java.io.IOException;
@@ -36,7 +36,8 @@ final class LogExportCommand {
     private static final List<CliParameter<?>> OF_ANALYSIS = List.of(
             CliParameter.text(
                     "--table TABLE", "table", "Of an analysis: records, patterns, anomalies, timeline and others."),
-            CliParameter.flag("--partial", "partial", "Of an analysis whose records have expired: those that are left."));
+            CliParameter.flag(
+                    "--partial", "partial", "Of an analysis whose records have expired: those that are left."));
     private static final List<CliParameter<?>> OF_RECORDS = Stream.concat(
                     LogReadCommands.filters().stream(),
                     Stream.of(
@@ -127,6 +128,7 @@ final class LogExportCommand {
     }
 
     private static long download(CliInvocation run, String path, OutputStream out) {
-        return CliHttpClient.download(run, path, LogReadCommands.request(run, Instant.now()), out, run.deadlineOr(START_TIME));
+        return CliHttpClient.download(
+                run, path, LogReadCommands.request(run, Instant.now()), out, run.deadlineOr(START_TIME));
     }
 }

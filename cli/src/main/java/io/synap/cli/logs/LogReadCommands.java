@@ -1,18 +1,18 @@
 package io.synap.cli.logs;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.ListPaginator;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.TableColumns;
+import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.EventLineBuilder;
 import io.synap.cli.output.JsonValueParser;
-import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.PlainTextFormatter;
-import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,7 +31,8 @@ final class LogReadCommands {
             "",
             "A filter such as logger=db, message__like=%%refused%% or attributes.status__gte=500; can be repeated.");
     static final CliParameter<Boolean> RAW = CliParameter.flag("--raw", "", "Print only the text of each record.");
-    private static final CliParameter<Boolean> FIRST = CliParameter.flag("--first", "", "Start with the oldest record.");
+    private static final CliParameter<Boolean> FIRST =
+            CliParameter.flag("--first", "", "Start with the oldest record.");
     private static final CliParameter<Duration> SINCE =
             CliParameter.time("--since TIME", "", "Start this long ago, such as 10m.");
     static final CliParameter<Instant> FROM =

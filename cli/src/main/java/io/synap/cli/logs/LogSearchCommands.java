@@ -2,13 +2,13 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.ResultPrinter;
-import io.synap.cli.output.TableColumns;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +27,8 @@ final class LogSearchCommands {
             CliParameter.number("-n, --limit N", "limit", "The most records, up to 1000; default: 100."),
             CliParameter.text("--cursor CURSOR", "cursor", "Continue with older records."),
             LogReadCommands.RAW);
-    private static final List<CliParameter<?>> FILTERS = List.of(MODE, LogReadCommands.level("level__gte"), LogReadCommands.WHERE);
+    private static final List<CliParameter<?>> FILTERS =
+            List.of(MODE, LogReadCommands.level("level__gte"), LogReadCommands.WHERE);
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
 
     private LogSearchCommands() {}
@@ -85,10 +86,16 @@ final class LogSearchCommands {
                 .with(texts)
                 .calls("logs.create_search", ResultPrinter.done("OK"));
         saved.command("show", "Show a saved search.", PROJECT, ID).calls("logs.get_search", ResultPrinter.result());
-        saved.command("change", "Change a saved search.", PROJECT, ID, CliParameter.json("--query JSON", "query", about))
+        saved.command(
+                        "change",
+                        "Change a saved search.",
+                        PROJECT,
+                        ID,
+                        CliParameter.json("--query JSON", "query", about))
                 .with(texts)
                 .calls("logs.update_search", ResultPrinter.done("OK"));
-        saved.command("delete", "Delete a saved search.", PROJECT, ID).calls("logs.delete_search", ResultPrinter.done("OK"));
+        saved.command("delete", "Delete a saved search.", PROJECT, ID)
+                .calls("logs.delete_search", ResultPrinter.done("OK"));
         saved.command("run", "Print the latest records of a saved search.", PROJECT, ID)
                 .with(RANGE)
                 .with(PAGE)

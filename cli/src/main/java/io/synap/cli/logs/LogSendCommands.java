@@ -1,12 +1,12 @@
 package io.synap.cli.logs;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
-import io.synap.cli.command.InputEncoding;
-import io.synap.cli.command.InputLineReader;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.InputEncoding;
+import io.synap.cli.command.InputLineReader;
 import io.synap.cli.command.PollDelay;
 import io.synap.cli.command.ValueArgument;
 import io.synap.cli.output.OutputObjectBuilder;
@@ -38,7 +38,8 @@ import java.util.stream.Stream;
 final class LogSendCommands {
     private static final CliParameter<Path> FILE =
             CliParameter.file("FILE", "", "The log, also with gzip; - for standard input.");
-    private static final CliParameter<String> NAME = CliParameter.text("--name TEXT", "", "Name of the file in the project.");
+    private static final CliParameter<String> NAME =
+            CliParameter.text("--name TEXT", "", "Name of the file in the project.");
     private static final CliParameter<Boolean> NO_WAIT =
             CliParameter.flag("--no-wait", "", "End when the lines are stored, before they are mined.");
 

@@ -2,9 +2,9 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
@@ -18,8 +18,8 @@ final class PatternCommands {
     private static final CliParameter<Boolean> UNDO = CliParameter.flag("--undo", "", "Do the opposite.");
     private static final CliParameter<Long> VARIABLE = CliParameter.number(
             "--variable N", "variable", "The variable, counted from 1. Without it, a merge is undone.");
-    private static final ResultPrinter EDITED =
-            ResultPrinter.done(result -> result.get("applied").flag() ? "OK" : "accepted; a worker has not finished it yet");
+    private static final ResultPrinter EDITED = ResultPrinter.done(
+            result -> result.get("applied").flag() ? "OK" : "accepted; a worker has not finished it yet");
 
     private PatternCommands() {}
 

@@ -2,12 +2,12 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.RequestBuilder;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.SecretInput;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.TableColumns;
@@ -35,7 +35,8 @@ final class ShareCommands {
                         CliParameter.number(
                                 "--max-views N", "max_views", "How often it shows the report. Default: no limit."),
                         PASSWORD,
-                        CliParameter.bool("--redact BOOLEAN", "redact", "Hide secrets and personal data. Default: true."))
+                        CliParameter.bool(
+                                "--redact BOOLEAN", "redact", "Hide secrets and personal data. Default: true."))
                 .runs(ShareCommands::create);
         shares.command("list", "List the links of a project, the newest first.", PROJECT, LogCommands.SEARCH)
                 .lists(

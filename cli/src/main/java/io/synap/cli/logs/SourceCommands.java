@@ -2,8 +2,8 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.TableColumns;
 
@@ -47,7 +47,8 @@ final class SourceCommands {
                                 .required(),
                         CliParameter.text("--name TEXT", "name", "Name for people."),
                         CliParameter.number("--port PORT", "port", "Port of a syslog or GELF listener."),
-                        CliParameter.choice("--protocol PROTOCOL", "protocol", "tcp, udp or both.", "tcp", "udp", "both"),
+                        CliParameter.choice(
+                                "--protocol PROTOCOL", "protocol", "tcp, udp or both.", "tcp", "udp", "both"),
                         CliParameter.text("--path PATH", "path", "File on the server to follow."),
                         CliParameter.choice(
                                 "--from PLACE",

@@ -2,8 +2,8 @@ package io.synap.cli.logs;
 
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.TableColumns;
 
@@ -11,7 +11,10 @@ import io.synap.cli.output.TableColumns;
 final class TicketCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
     private static final CliParameter<String> SEVERITY = CliParameter.choice(
-            "--severity LEVEL", "severity", "How urgent it is.", LogClassificationCommands.SEVERITIES.toArray(String[]::new));
+            "--severity LEVEL",
+            "severity",
+            "How urgent it is.",
+            LogClassificationCommands.SEVERITIES.toArray(String[]::new));
     private static final CliParameter<String> STATUS = CliParameter.choice(
             "--status STATUS", "status", "How far it is.", "open", "in_progress", "resolved", "closed");
 
@@ -49,7 +52,8 @@ final class TicketCommands {
                 .calls("logs.get_ticket", ResultPrinter.result());
         tickets.command("change", "Change the status or the severity of a ticket.", PROJECT, ID, STATUS, SEVERITY)
                 .calls("logs.update_ticket", ResultPrinter.done("OK"));
-        tickets.command("delete", "Delete a ticket.", PROJECT, ID).calls("logs.delete_ticket", ResultPrinter.done("OK"));
+        tickets.command("delete", "Delete a ticket.", PROJECT, ID)
+                .calls("logs.delete_ticket", ResultPrinter.done("OK"));
         logs.add(tickets);
     }
 }

@@ -1,14 +1,14 @@
 package io.synap.cli.metric;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ResultPrinter;
-import io.synap.cli.output.TableColumns;
-import io.synap.cli.output.EventLineBuilder;
 import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 import java.util.ArrayList;

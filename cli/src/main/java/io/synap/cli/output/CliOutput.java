@@ -163,7 +163,8 @@ public final class CliOutput {
             if (value instanceof Value.Structure(var inner) && !inner.isEmpty()) {
                 flatten(prefix + name + ".", inner, pairs);
             } else {
-                pairs.add(new String[] {PlainTextFormatter.escaped(prefix + name, false), PlainTextFormatter.cell(value)});
+                pairs.add(new String[] {PlainTextFormatter.escaped(prefix + name, false), PlainTextFormatter.cell(value)
+                });
             }
         });
     }

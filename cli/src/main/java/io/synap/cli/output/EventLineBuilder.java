@@ -19,7 +19,10 @@ public final class EventLineBuilder {
 
     /** The line for a gap in a subscription. */
     public static String missing(AnsiStyle style) {
-        return new EventLineBuilder(style).kind("gap").word("changes are missing here").toString();
+        return new EventLineBuilder(style)
+                .kind("gap")
+                .word("changes are missing here")
+                .toString();
     }
 
     /** Adds the local time of day of a timestamp in milliseconds. */
@@ -43,7 +46,9 @@ public final class EventLineBuilder {
 
     /** Adds {@code label=value}, unless the value is null. */
     public EventLineBuilder detail(String label, Value value) {
-        return value.isNull() ? this : word(style.faint(PlainTextFormatter.escaped(label, false) + "=") + PlainTextFormatter.cell(value));
+        return value.isNull()
+                ? this
+                : word(style.faint(PlainTextFormatter.escaped(label, false) + "=") + PlainTextFormatter.cell(value));
     }
 
     /** Adds the content, unless it is null. */

@@ -1,12 +1,12 @@
 package io.synap.cli.presence;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.FollowOptions;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.FollowOptions;
 import io.synap.cli.event.EventFormatter;
-import io.synap.cli.output.TableColumns;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
 import java.util.Set;
 
 /** The commands on the members of rooms. Stateless. */
@@ -15,8 +15,11 @@ public final class PresenceCommands {
 
     private static final CliParameter<String> ROOM = CliParameter.text("ROOM", "room", "");
 
-    private static final TableColumns MEMBERS =
-            new TableColumns().column("member").column("info").column("connections").instant("since", "since");
+    private static final TableColumns MEMBERS = new TableColumns()
+            .column("member")
+            .column("info")
+            .column("connections")
+            .instant("since", "since");
 
     private PresenceCommands() {}
 

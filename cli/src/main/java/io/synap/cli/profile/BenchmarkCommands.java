@@ -1,15 +1,15 @@
 package io.synap.cli.profile;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.PollDelay;
-import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.TableColumns;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -36,7 +36,8 @@ public final class BenchmarkCommands {
                                 "queue",
                                 "stream",
                                 "pubsub"),
-                        CliParameter.time("--for TIME", "duration_ms", "Time for each operation, up to 10s; default 2s."),
+                        CliParameter.time(
+                                "--for TIME", "duration_ms", "Time for each operation, up to 10s; default 2s."),
                         CliParameter.number("--clients COUNT", "clients", "Threads that call, up to 8; default 1."),
                         CliParameter.size("--value-size SIZE", "value_bytes", "Up to 4096 bytes; default 64."))
                 .runs(BenchmarkCommands::run);

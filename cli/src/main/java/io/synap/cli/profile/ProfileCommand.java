@@ -1,13 +1,13 @@
 package io.synap.cli.profile;
 
-import io.synap.cli.command.ClientCommand;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
-import io.synap.cli.output.TableColumns;
-import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.command.ClientCommand;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,8 +30,8 @@ public final class ProfileCommand {
                     "java",
                     "alloc")
             .withDefault("cpu");
-    private static final CliParameter<Path> OUT =
-            CliParameter.file("--out FILE", "", "Where to write the flame graph.").withDefault(Path.of("profile.html"));
+    private static final CliParameter<Path> OUT = CliParameter.file("--out FILE", "", "Where to write the flame graph.")
+            .withDefault(Path.of("profile.html"));
     private static final CliParameter<Path> COLLAPSED =
             CliParameter.file("--collapsed FILE", "", "Also write collapsed stacks, for other tools.");
 

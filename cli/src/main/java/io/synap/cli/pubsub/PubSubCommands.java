@@ -5,10 +5,10 @@ import static io.synap.cli.command.ResultPrinter.field;
 import static io.synap.cli.command.ResultPrinter.number;
 import static io.synap.cli.command.ResultPrinter.result;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliParameter;
-import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.EventLineBuilder;
 import io.synap.client.wire.WireEvent;
 
 /** The commands on channels. Stateless. */
@@ -22,7 +22,8 @@ public final class PubSubCommands {
                 new CommandGroup("pubsub", "Publish messages to current subscribers; messages are not stored.");
         pubsub.command("publish", "Publish a message. Exit code 1 if there is no subscriber.", CHANNEL)
                 .with(CliParameter.content("MESSAGE", "payload", "Text, - for standard input, or @FILE for a file."))
-                .with(CliParameter.pairs("--metadata NAME=TEXT", "metadata", "Metadata of the message; can be repeated."))
+                .with(CliParameter.pairs(
+                        "--metadata NAME=TEXT", "metadata", "Metadata of the message; can be repeated."))
                 .calls(
                         "pubsub.publish",
                         done(result -> subscribers(
@@ -41,7 +42,8 @@ public final class PubSubCommands {
                         "What the server does if this subscriber is too slow: disconnect or drop-oldest.",
                         "disconnect",
                         "drop-oldest"))
-                .with(CliParameter.number("--buffer N", "buffer", "Maximum number of messages that the server buffers."))
+                .with(CliParameter.number(
+                        "--buffer N", "buffer", "Maximum number of messages that the server buffers."))
                 .follows("pubsub.subscribe", "listening to %s; Ctrl-C ends it", PubSubCommands::describe);
         pubsub.command("channels", "List channels that have subscribers. Subscribers of patterns do not count.")
                 .with(CliParameter.text("[PATTERN]", "match", "A pattern such as orders.*."))

@@ -6,16 +6,16 @@ import static io.synap.cli.command.ResultPrinter.field;
 import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.BatchOptions;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.DeadLetterActions;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.ListPaginator;
-import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.TableColumns;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
@@ -37,7 +37,8 @@ public final class QueueCommands {
             CliParameter.text("--error TEXT", "error", "The reason, which is stored with the message.");
     private static final CliParameter<String> PAYLOAD =
             CliParameter.content("[PAYLOAD]", "payload", "Text, - for standard input, or @FILE for a file.");
-    private static final CliParameter<Boolean> RAW = CliParameter.flag("--raw", "", "Print only the payload, unchanged.");
+    private static final CliParameter<Boolean> RAW =
+            CliParameter.flag("--raw", "", "Print only the payload, unchanged.");
     private static final CliParameter<Boolean> NAMES_ONLY = CliParameter.flag("--names", "", "Print names only.");
 
     private static final int STATS_CALLS_MAX = 64;
@@ -83,7 +84,8 @@ public final class QueueCommands {
         queue.command("create", "Create a queue, or change the settings of an existing one.", QUEUE)
                 .with(CliParameter.flag("--new", "nx", "Fail if the name exists."))
                 .with(CliParameter.number("--max-depth N", "max_depth", "Maximum number of messages; 0 for no limit."))
-                .with(CliParameter.size("--max-bytes BYTES", "max_bytes", "Maximum size of all messages, such as 64MB."))
+                .with(CliParameter.size(
+                        "--max-bytes BYTES", "max_bytes", "Maximum size of all messages, such as 64MB."))
                 .with(CliParameter.choice(
                         "--overflow WHAT",
                         "overflow",
@@ -159,7 +161,8 @@ public final class QueueCommands {
         queue.command("reject", "Turn messages into dead letters.", QUEUE, RECEIPTS, ERROR)
                 .runs(run -> settle(run, "reject", "rejected"));
         queue.command("extend", "Extend leases.", QUEUE, RECEIPTS)
-                .with(CliParameter.time("--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
+                .with(CliParameter.time(
+                                "--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
                         .required())
                 .runs(run -> settle(run, "extend", "extended"));
         queue.add(QueueReceiveCommands.consume());
@@ -252,7 +255,8 @@ public final class QueueCommands {
         RequestBuilder request = run.request();
         return receipts.size() == 1
                 ? done(text).print(run, run.call("queue." + command, request.text("receipt", receipts.getFirst())))
-                : ResultPrinter.batch(text).print(run, run.call("queue." + command, request.texts("receipts", receipts)));
+                : ResultPrinter.batch(text)
+                        .print(run, run.call("queue." + command, request.texts("receipts", receipts)));
     }
 
     private record StatsCall(Value name, CompletionStage<Value> stats) {}
@@ -284,7 +288,10 @@ public final class QueueCommands {
     private static void addRow(StatsCall call, List<Value> rows) {
         try {
             Value stats = CliInvocation.await(call.stats());
-            rows.add(new OutputObjectBuilder().value("queue", call.name()).all(stats).make());
+            rows.add(new OutputObjectBuilder()
+                    .value("queue", call.name())
+                    .all(stats)
+                    .make());
         } catch (SynapClientException failed) {
             if (!failed.is(ErrorCode.QUEUE_NOT_FOUND)) {
                 throw failed;

@@ -1,14 +1,14 @@
 package io.synap.cli.queue;
 
-import io.synap.cli.command.ClientCommand;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ClientCommand;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.PollDelay;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.output.TableColumns;
-import io.synap.cli.output.EventLineBuilder;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.EventLineBuilder;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.SynapClient;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
@@ -128,7 +128,8 @@ final class QueueReceiveCommands {
             request.number("wait_ms", wait.toMillis());
         }
         try {
-            return CliInvocation.await(client.within(run.deadline().plus(wait)).command("queue.receive", request.make()))
+            return CliInvocation.await(
+                            client.within(run.deadline().plus(wait)).command("queue.receive", request.make()))
                     .get("messages")
                     .elements();
         } catch (SynapClientException lost) {
@@ -178,8 +179,9 @@ final class QueueReceiveCommands {
             printRaw(output, message);
             return;
         }
-        EventLineBuilder line =
-                new EventLineBuilder(output.style()).time(message.get("published_ms")).name(message.get("receipt"));
+        EventLineBuilder line = new EventLineBuilder(output.style())
+                .time(message.get("published_ms"))
+                .name(message.get("receipt"));
         if (message.get("delivery_count").integer() > 1) {
             line.detail("delivery", message.get("delivery_count"));
         } else if (!message.get("redelivered").isNull()

@@ -53,8 +53,9 @@ final class ImportCheckpoint {
         }
         String wrong = "'" + file + "' is not the state of an import; name another file with --state";
         try {
-            ImportCheckpoint state =
-                    Files.size(file) > FILE_BYTES_MAX ? null : JSON.readValue(Files.readAllBytes(file), ImportCheckpoint.class);
+            ImportCheckpoint state = Files.size(file) > FILE_BYTES_MAX
+                    ? null
+                    : JSON.readValue(Files.readAllBytes(file), ImportCheckpoint.class);
             if (state == null || state.identity.isEmpty()) {
                 throw new IllegalArgumentException(wrong);
             }

@@ -1,13 +1,13 @@
 package io.synap.cli.redis;
 
+import io.synap.cli.command.CliCredentials;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliCredentials;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ServerAddress;
-import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.cli.resp.RespCommands;
 import io.synap.cli.resp.RespConnection;
@@ -86,7 +86,8 @@ public final class ImportCommand {
         try (RedisNodeConnections nodes = connect(run, address, run.tls(), run.login(), RespCommands.ADVICE);
                 ImportSource source = source(run)) {
             ImportTarget target = ImportTarget.of(nodes, run.get(EXISTING).equals("replace"));
-            ImportCheckpoint state = start(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
+            ImportCheckpoint state =
+                    start(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
             try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
                 RedisImporter importer = new RedisImporter(target, state, file, output, progress);
                 source.read(state.position, importer);
@@ -100,7 +101,8 @@ public final class ImportCommand {
         }
     }
 
-    private static ImportCheckpoint start(Optional<ImportCheckpoint> saved, String identity, ImportTarget target, CliOutput output) {
+    private static ImportCheckpoint start(
+            Optional<ImportCheckpoint> saved, String identity, ImportTarget target, CliOutput output) {
         ImportCheckpoint state = saved.orElseGet(ImportCheckpoint::new);
         if (state.identity.equals(identity) && target.has(new ImportedKey(state.lastDatabase, state.lastKey, 0))) {
             output.note("continuing after " + state.read + " keys");
@@ -116,7 +118,8 @@ public final class ImportCommand {
 
     private static ImportSource source(CliInvocation run) throws IOException {
         if (!run.get(SOURCE).contains("://")) {
-            return RdbImportSource.open(FilePaths.of(run.get(SOURCE)), run.context().in());
+            return RdbImportSource.open(
+                    FilePaths.of(run.get(SOURCE)), run.context().in());
         }
         RedisUrl url =
                 RedisUrl.parse(run.get(SOURCE), run.context().environment().getOrDefault(PASSWORD, ""));
@@ -151,7 +154,8 @@ public final class ImportCommand {
         return SynapClientException.of(ClientFault.NOT_CONNECTED, start + " cannot be read: " + reason, failure);
     }
 
-    private static RedisNodeConnections connect(CliInvocation run, ServerAddress first, TlsFiles tls, CliCredentials login, String advice) {
+    private static RedisNodeConnections connect(
+            CliInvocation run, ServerAddress first, TlsFiles tls, CliCredentials login, String advice) {
         return new RedisNodeConnections(first, address -> {
             RespConnection connection =
                     new RespConnection(address, tls, run.deadlineOr(DEADLINE), StandardCharsets.ISO_8859_1, advice);
@@ -173,8 +177,9 @@ public final class ImportCommand {
                         .text("reason", each.getKey())
                         .make())
                 .toList();
-        long skipped =
-                state.skipped.values().stream().mapToLong(ImportCheckpoint.Skipped::count).sum();
+        long skipped = state.skipped.values().stream()
+                .mapToLong(ImportCheckpoint.Skipped::count)
+                .sum();
         OutputObjectBuilder summary = new OutputObjectBuilder()
                 .number("imported", state.imported)
                 .number("expired", state.expired)

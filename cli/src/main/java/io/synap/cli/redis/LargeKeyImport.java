@@ -4,8 +4,8 @@ import io.synap.cli.redis.RedisNodeConnections.Node;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.DumpPayloadWriter;
+import io.synap.protocol.rdb.RdbValueElement;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -122,7 +122,8 @@ final class LargeKeyImport {
             case RdbValueElement.Pending at ->
                 command("XCLAIM", temporary, at.group(), at.reader(), 0, at.id(), "FORCE", "JUSTID")
                         .addAll(List.of("TIME", at.deliveredAt(), "RETRYCOUNT", at.deliveries()));
-            case RdbValueElement.Text _, RdbValueElement.Unsupported _ -> throw new IllegalStateException("not a piece of a collection");
+            case RdbValueElement.Text _, RdbValueElement.Unsupported _ ->
+                throw new IllegalStateException("not a piece of a collection");
         }
     }
 

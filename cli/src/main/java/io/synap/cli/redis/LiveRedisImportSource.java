@@ -4,9 +4,9 @@ import io.synap.cli.redis.RedisNodeConnections.Node;
 import io.synap.cli.resp.RespConnection;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
-import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbDumpPayload;
 import io.synap.protocol.rdb.RdbException;
+import io.synap.protocol.rdb.RdbValueElement;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -143,7 +143,9 @@ final class LiveRedisImportSource implements ImportSource {
             cursor = page.get(0).text();
             readPage(
                     database,
-                    page.get(1).elements().stream().map(LiveRedisImportSource::bytes).toList(),
+                    page.get(1).elements().stream()
+                            .map(LiveRedisImportSource::bytes)
+                            .toList(),
                     into);
         } while (!cursor.equals("0"));
     }
@@ -210,7 +212,8 @@ final class LiveRedisImportSource implements ImportSource {
             throw failure;
         }
         // The rest of the message about an unknown command repeats the key.
-        return new RdbValueElement.Unsupported("Redis refuses it: " + failure.detail().replaceFirst(", with args.*", ""));
+        return new RdbValueElement.Unsupported(
+                "Redis refuses it: " + failure.detail().replaceFirst(", with args.*", ""));
     }
 
     static byte[] bytes(Value reply) {

@@ -32,7 +32,8 @@ final class ValueDigest implements Consumer<RdbValueElement> {
             // Servers differ in whether they keep the sign of zero.
             case RdbValueElement.Scored scored -> add("score " + (scored.score() + 0.0), scored.name());
             case RdbValueElement.Field field -> add("field", field.name(), field.value());
-            case RdbValueElement.Event event -> add("event " + event.id(), event.fields().toArray(byte[][]::new));
+            case RdbValueElement.Event event ->
+                add("event " + event.id(), event.fields().toArray(byte[][]::new));
             case RdbValueElement.Counters counters -> add("last " + counters.last());
             case RdbValueElement.Group group -> add("group " + group.last(), group.name());
             case RdbValueElement.Reader reader -> add("reader", reader.group(), reader.name());

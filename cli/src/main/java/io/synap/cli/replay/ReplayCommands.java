@@ -1,11 +1,11 @@
 package io.synap.cli.replay;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ResultPrinter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.RequestBuilder;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.time.Duration;
@@ -81,8 +81,8 @@ public final class ReplayCommands {
         run.find(BODY)
                 .ifPresent(body -> request.text("body", Base64.getEncoder().encodeToString(run.content(body)))
                         .text("body_encoding", "base64"));
-        Value result =
-                CliInvocation.await(run.client().within(run.deadlineOr(DEADLINE)).command("replay.send", request.make()));
+        Value result = CliInvocation.await(
+                run.client().within(run.deadlineOr(DEADLINE)).command("replay.send", request.make()));
         run.output().result(run.output().isJson() ? result : result.get("comparison"));
         return result.get("comparison").get("same_structure").flag() ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }

@@ -1,7 +1,7 @@
 package io.synap.cli.request;
 
-import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
 import io.synap.cli.output.TableColumns;
 
 /** The commands on records of HTTP requests. Stateless. */

@@ -2,10 +2,10 @@ package io.synap.cli.resp;
 
 import static io.synap.cli.command.ResultPrinter.done;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.RequestBuilder;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.OutputObjectBuilder;

@@ -6,19 +6,19 @@ import static io.synap.cli.command.ResultPrinter.field;
 import static io.synap.cli.command.ResultPrinter.result;
 
 import io.synap.cli.command.BatchOptions;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.FollowOptions;
-import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.ListPaginator;
-import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.command.RequestBuilder;
-import io.synap.cli.event.EventParameters;
+import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.event.EventFormatter;
-import io.synap.cli.output.TableColumns;
-import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.event.EventParameters;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +38,8 @@ public final class RoomCommands {
             CliParameter.text("--room ROOM", "room", "Only events of this room.");
     private static final CliParameter<String> DATA =
             CliParameter.content("[DATA]", "data", "Text or JSON, - for standard input, or @FILE for a file.");
-    private static final CliParameter<String> STREAM_ID =
-            CliParameter.text("--id STREAM-ID", "stream_id", "Stream ID of the event; default: assigned by the server.");
+    private static final CliParameter<String> STREAM_ID = CliParameter.text(
+            "--id STREAM-ID", "stream_id", "Stream ID of the event; default: assigned by the server.");
     private static final CliParameter<String> FROM = CliParameter.text(
             "--from WHERE",
             "",
@@ -103,7 +103,10 @@ public final class RoomCommands {
                                 + " connection.")
                 .with(ROOM, EventParameters.START)
                 .with(CliParameter.text("--cursor CURSOR", "cursor", "Continue after the event with this cursor."))
-                .with(CliParameter.flag("--create", "create", "Create the room if it does not exist."), PRESENCE, MEMBER)
+                .with(
+                        CliParameter.flag("--create", "create", "Create the room if it does not exist."),
+                        PRESENCE,
+                        MEMBER)
                 .with(FollowOptions.ALL)
                 .runs(RoomCommands::tail);
     }
@@ -127,7 +130,8 @@ public final class RoomCommands {
         stream.command("trim", "Remove the oldest events. Requires one of the first five options.", ROOM)
                 .oneOf(
                         CliParameter.number("--keep-events N", "count", "Keep the newest N events."),
-                        CliParameter.size("--keep-bytes BYTES", "bytes", "Keep the newest events up to about this size."),
+                        CliParameter.size(
+                                "--keep-bytes BYTES", "bytes", "Keep the newest events up to about this size."),
                         CliParameter.number(
                                 "--before-offset OFFSET", "before_offset", "Remove events before this offset."),
                         CliParameter.text(
@@ -147,8 +151,8 @@ public final class RoomCommands {
     private static void addCauses(CommandGroup stream) {
         stream.command("correlated", "List the events with a correlation ID, in all rooms or in one.")
                 .with(CliParameter.text("CORRELATION-ID", "correlation_id", ""), ONLY_ROOM, ListPaginator.LIMIT)
-                .runs(run ->
-                        ListPaginator.print(run, run.has(ONLY_ROOM) ? "stream.read" : "stream.correlated", EVENTS_WITH_ROOM));
+                .runs(run -> ListPaginator.print(
+                        run, run.has(ONLY_ROOM) ? "stream.read" : "stream.correlated", EVENTS_WITH_ROOM));
         stream.command("descendants", "List the events that an event caused, directly or indirectly.")
                 .with(CliParameter.text("ID", "id", "ID of the event: room:epoch:offset."))
                 .lists("stream.descendants", EVENTS_WITH_ROOM);
@@ -166,7 +170,9 @@ public final class RoomCommands {
 
     private static int printEvent(CliInvocation run, Value event) {
         Value data = event.get("data");
-        return run.has(RAW) ? ResultPrinter.raw(run, data.isNull() ? new byte[0] : data.bytes()) : result().print(run, event);
+        return run.has(RAW)
+                ? ResultPrinter.raw(run, data.isNull() ? new byte[0] : data.bytes())
+                : result().print(run, event);
     }
 
     private static int read(CliInvocation run) {

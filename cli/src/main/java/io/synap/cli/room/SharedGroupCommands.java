@@ -5,11 +5,11 @@ import static io.synap.cli.command.ResultPrinter.count;
 import static io.synap.cli.command.ResultPrinter.done;
 import static io.synap.cli.command.ResultPrinter.result;
 
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.DeadLetterActions;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.CliParameter;
 import io.synap.cli.event.EventFormatter;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
@@ -73,7 +73,8 @@ final class SharedGroupCommands {
                         "--from WHERE",
                         "from",
                         "Where a new group starts: first, last, an offset, a stream ID, or a time; default: first."))
-                .with(CliParameter.time("--lease TIME", "lease_ms", "Time in which a consumer must acknowledge an event."))
+                .with(CliParameter.time(
+                        "--lease TIME", "lease_ms", "Time in which a consumer must acknowledge an event."))
                 .with(CliParameter.number(
                         "--max-deliveries N",
                         "max_deliveries",
@@ -107,7 +108,8 @@ final class SharedGroupCommands {
                 .with(CliParameter.number("-n, --max N", "limit", "Maximum number to receive; default: 1.")
                         .withDefault(1L))
                 .with(CliInvocation.WAIT)
-                .with(CliParameter.time("--lease TIME", "lease_ms", "Length of the lease; default: the group's setting."))
+                .with(CliParameter.time(
+                        "--lease TIME", "lease_ms", "Length of the lease; default: the group's setting."))
                 .with(CliParameter.flag("--no-ack", "no_ack", "Acknowledge on delivery."))
                 .calls("stream.receive", SharedGroupCommands::printReceived);
         group.command("ack", "Acknowledge events.", RoomCommands.ROOM, GROUP, RECEIPTS)
@@ -121,7 +123,8 @@ final class SharedGroupCommands {
                 .with(RoomCommands.ROOM, GROUP, RECEIPTS, ERROR)
                 .calls("stream.reject", batch("rejected"));
         group.command("extend", "Extend leases.", RoomCommands.ROOM, GROUP, RECEIPTS)
-                .with(CliParameter.time("--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
+                .with(CliParameter.time(
+                                "--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
                         .required())
                 .calls("stream.extend", batch("extended"));
         group.command("pending", "List events that were delivered and not acknowledged.", RoomCommands.ROOM, GROUP)

@@ -2,11 +2,11 @@ package io.synap.cli.server;
 
 import static io.synap.cli.command.ResultPrinter.done;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.client.wire.Value;
 import java.util.List;
 
@@ -14,7 +14,8 @@ import java.util.List;
 public final class ClusterCommands {
     private static final List<String> COLUMNS = List.of("name", "address", "role", "answers", "behind", "version");
 
-    private static final CliParameter<String> NODE = CliParameter.text("NODE", "node", "The member's name, such as n1.");
+    private static final CliParameter<String> NODE =
+            CliParameter.text("NODE", "node", "The member's name, such as n1.");
     private static final CliParameter<String> TO =
             CliParameter.text("--to NAME", "to", "The voter that takes over. Default: the most up-to-date one.");
 

@@ -1,13 +1,13 @@
 package io.synap.cli.server;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.ResultPrinter;
-import io.synap.cli.output.TableColumns;
 import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -23,7 +23,8 @@ public final class PerformanceCommands {
             CliParameter.text("[OPERATION]", "operation", "Only this operation; default: all.");
     private static final CliParameter<String> NAME = CliParameter.text("NAME", "name", "");
     private static final ResultPrinter BASELINES = ResultPrinter.rows(
-            "baselines", new TableColumns().column("operation").column("mean_ms").column("source"));
+            "baselines",
+            new TableColumns().column("operation").column("mean_ms").column("source"));
 
     private PerformanceCommands() {}
 
@@ -119,7 +120,8 @@ public final class PerformanceCommands {
                         CliParameter.json("[VALUE]", "value", "For a counter, the default is 1."),
                         CliParameter.pairs("--label NAME=VALUE", "labels", "Label of the series; can be repeated."),
                         CliParameter.text("--about TEXT", "help", "What the metric means."),
-                        CliParameter.json("--buckets JSON", "buckets", "Upper bounds of a histogram, such as [0.1,1,10]."))
+                        CliParameter.json(
+                                "--buckets JSON", "buckets", "Upper bounds of a histogram, such as [0.1,1,10]."))
                 .calls("performance.record_metric", ResultPrinter.done("OK"));
         metrics.command("delete", "Delete a metric with all its series. Exit code 1 if it does not exist.", NAME)
                 .calls(

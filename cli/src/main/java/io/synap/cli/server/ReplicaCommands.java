@@ -2,10 +2,10 @@ package io.synap.cli.server;
 
 import static io.synap.cli.command.ResultPrinter.done;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.wire.Value;
 import java.util.ArrayList;
@@ -16,8 +16,8 @@ public final class ReplicaCommands {
     private static final List<String> COLUMNS =
             List.of("server", "role", "state", "operations", "behind", "bytes", "seconds", "unsynced");
 
-    private static final CliParameter<String> ADDRESS =
-            CliParameter.text("HOST:PORT", "address", "The primary's host and its replication.port, such as db1:15600.");
+    private static final CliParameter<String> ADDRESS = CliParameter.text(
+            "HOST:PORT", "address", "The primary's host and its replication.port, such as db1:15600.");
     private static final CliParameter<Boolean> REPLACE = CliParameter.flag(
             "--replace",
             "replace",

@@ -3,11 +3,11 @@ package io.synap.cli.server;
 import static io.synap.cli.command.ResultPrinter.done;
 import static io.synap.cli.command.ResultPrinter.result;
 
-import io.synap.cli.command.ClientCommand;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ClientCommand;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.wire.Value;
@@ -67,7 +67,8 @@ public final class ServerCommands {
                 .runs(run -> done(result -> result.get("message").text())
                         .print(
                                 run,
-                                CliHttpClient.json(run, "POST", "/api/v1/snapshot", run.deadlineOr(SNAPSHOT_DEADLINE))));
+                                CliHttpClient.json(
+                                        run, "POST", "/api/v1/snapshot", run.deadlineOr(SNAPSHOT_DEADLINE))));
     }
 
     /** Columns that are empty for all clients are left out. */

@@ -2,11 +2,11 @@ package io.synap.cli.server;
 
 import static io.synap.cli.command.ResultPrinter.done;
 
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.error.RejectedException;
 import io.synap.client.wire.Value;
@@ -28,7 +28,8 @@ final class ShardCommands {
     private static final CliParameter<String> NODES =
             CliParameter.text("NODES", "nodes", "Its members as in cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
     private static final CliParameter<Long> GROUP = CliParameter.number("GROUP", "group", "The number of the group.");
-    private static final CliParameter<Long> SHARD = CliParameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
+    private static final CliParameter<Long> SHARD =
+            CliParameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
     private static final CliParameter<List<Long>> WITHOUT =
             CliParameter.numbers("--without GROUP", "", "Move all shards away from this group.");
 

@@ -1,11 +1,11 @@
 package io.synap.cli.shell;
 
+import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.InputEncoding;
 import io.synap.cli.command.InputLineReader;
-import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.TerminalInfo;
 import java.io.IOException;
 import java.io.InputStream;
@@ -69,7 +69,8 @@ public final class ShellCommand {
         return result;
     }
 
-    private static int interactive(CliInvocation run, Function<CommandContext, CommandLine> commands) throws IOException {
+    private static int interactive(CliInvocation run, Function<CommandContext, CommandLine> commands)
+            throws IOException {
         try (Terminal terminal =
                 TerminalBuilder.builder().name("synap").system(true).dumb(true).build()) {
             CommandContext context = contextWithin(run, new TerminalInfo(false, true, true, terminal::getWidth));

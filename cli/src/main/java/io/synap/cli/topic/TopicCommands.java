@@ -5,15 +5,15 @@ import static io.synap.cli.command.ResultPrinter.result;
 import static io.synap.cli.command.ResultPrinter.rows;
 
 import io.synap.cli.command.BatchOptions;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.ListPaginator;
-import io.synap.cli.command.CliParameter;
-import io.synap.cli.event.EventParameters;
 import io.synap.cli.event.EventFormatter;
-import io.synap.cli.output.TableColumns;
+import io.synap.cli.event.EventParameters;
 import io.synap.cli.output.PlainTextFormatter;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
 
@@ -86,9 +86,9 @@ public final class TopicCommands {
                 .follows(
                         "topic.subscribe",
                         "following the topic; Ctrl-C ends it",
-                        (style, event) ->
-                                PlainTextFormatter.escaped(event.get("room").textIfAny().orElse(""), false) + "  "
-                                        + EventFormatter.describe(style, event));
+                        (style, event) -> PlainTextFormatter.escaped(
+                                        event.get("room").textIfAny().orElse(""), false) + "  "
+                                + EventFormatter.describe(style, event));
     }
 
     private static int publish(CliInvocation run) {
@@ -104,8 +104,9 @@ public final class TopicCommands {
     }
 
     private static int printPage(CliInvocation run, Value page) {
-        List<Value> events =
-                page.get("events").elements().stream().map(EventFormatter::readable).toList();
+        List<Value> events = page.get("events").elements().stream()
+                .map(EventFormatter::readable)
+                .toList();
         if (!events.isEmpty() || run.output().isJson()) {
             EventFormatter.columns().print(run.output(), events);
         }

@@ -1,11 +1,11 @@
 package io.synap.cli.trace;
 
-import io.synap.cli.command.ClientCommand;
-import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
-import io.synap.cli.output.TableColumns;
+import io.synap.cli.command.ClientCommand;
+import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
 import java.util.Locale;
@@ -21,7 +21,8 @@ public final class TraceCommand {
                         "trace",
                         "Show the events, messages, jobs, requests and logs of a chain. Exit code 1 if there are none.")
                 .with(
-                        CliParameter.text("ID", "correlation_id", "A correlation id, a trace id or the id of a request."),
+                        CliParameter.text(
+                                "ID", "correlation_id", "A correlation id, a trace id or the id of a request."),
                         CliParameter.text("--project ID", "project", "Only the requests and logs of this project."),
                         CliParameter.number("--limit COUNT", "limit", "Most nodes of each kind."),
                         CliParameter.time("--search-time TIME", "timeout_ms", "Time for the search in each source."))

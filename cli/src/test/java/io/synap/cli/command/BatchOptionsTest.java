@@ -3,9 +3,9 @@ package io.synap.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.cli.output.AnsiStyle;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.OutputFormat;
-import io.synap.cli.output.AnsiStyle;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
@@ -78,7 +78,8 @@ class BatchOptionsTest {
 
     @Test
     void fieldsOfALineOverrideTheDefaults() {
-        RequestBuilder line = JsonRequestConverter.members("{\"priority\":9}".getBytes(StandardCharsets.UTF_8), "line 1");
+        RequestBuilder line =
+                JsonRequestConverter.members("{\"priority\":9}".getBytes(StandardCharsets.UTF_8), "line 1");
         int before = line.make().size();
         line.number("priority", 3);
         assertThat(line.make().size()).isEqualTo(before);

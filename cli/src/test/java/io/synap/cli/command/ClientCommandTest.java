@@ -20,7 +20,8 @@ class ClientCommandTest {
     private static final CliParameter<Boolean> RAW = CliParameter.flag("--raw", "raw", "");
     private static final CliParameter<Long> COUNT = CliParameter.number("--count N", "count", "");
     private static final CliParameter<Long> BYTES = CliParameter.size("--bytes N", "inner.bytes", "");
-    private static final CliParameter<String> ORDER = CliParameter.choice("--order WHAT", "order", "", "oldest_first", "any");
+    private static final CliParameter<String> ORDER =
+            CliParameter.choice("--order WHAT", "order", "", "oldest_first", "any");
 
     private final List<String> runs = new ArrayList<>();
 

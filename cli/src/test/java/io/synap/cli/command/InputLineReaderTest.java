@@ -73,7 +73,8 @@ class InputLineReaderTest {
     void tooLongLinesAreRefused() {
         byte[] endless = new byte[InputLineReader.LINE_BYTES_MAX + 2];
         Arrays.fill(endless, (byte) 'x');
-        InputLineReader lines = new InputLineReader(new ByteArrayInputStream(endless), new InputEncoding(Optional.empty()));
+        InputLineReader lines =
+                new InputLineReader(new ByteArrayInputStream(endless), new InputEncoding(Optional.empty()));
         assertThatThrownBy(lines::next)
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("line 1 holds more than");

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ExportedKeyTest {
     @Test
     void anImportedRecordEqualsTheExportedOne() {
-        Value line =
-                ExportedKey.line(new Value.Text("k"), new Value.Json("{\"a\": 1}"), new Value.Whole(1_900_000_000_000L));
+        Value line = ExportedKey.line(
+                new Value.Text("k"), new Value.Json("{\"a\": 1}"), new Value.Whole(1_900_000_000_000L));
         String text = JsonValueFormatter.of(line);
         assertThat(text).isEqualTo("{\"key\":\"k\",\"value\":\"{\\\"a\\\": 1}\",\"expire_at_ms\":1900000000000}");
         assertThat(ExportedKey.parse(text).arguments())

@@ -26,7 +26,9 @@ final class CliOutputTest {
 
     private CliOutput output(OutputFormat format, int width, boolean terminal) {
         return new CliOutput(
-                out, err, new CliOutput.Settings(format, AnsiStyle.PLAIN, AnsiStyle.PLAIN, width, terminal, terminal, false));
+                out,
+                err,
+                new CliOutput.Settings(format, AnsiStyle.PLAIN, AnsiStyle.PLAIN, width, terminal, terminal, false));
     }
 
     private String printed() {
@@ -45,7 +47,10 @@ final class CliOutputTest {
 
     @Test
     void tablesAreCutToTheWidthOfATerminalOnly() {
-        Value row = new OutputObjectBuilder().text("key", "k").text("value", "x".repeat(50)).make();
+        Value row = new OutputObjectBuilder()
+                .text("key", "k")
+                .text("value", "x".repeat(50))
+                .make();
         output(OutputFormat.TABLE, 20, true).rows(List.of("key", "value"), List.of(row));
         assertThat(printed().lines()).allMatch(line -> line.length() <= 20).anyMatch(line -> line.endsWith("x…"));
     }
@@ -58,7 +63,8 @@ final class CliOutputTest {
 
     @Test
     void anObjectIsPrintedAsNamesAndValues() {
-        Value nested = new OutputObjectBuilder().value("who", ANN).flag("ready", true).make();
+        Value nested =
+                new OutputObjectBuilder().value("who", ANN).flag("ready", true).make();
         output(OutputFormat.TABLE, 0, false).result(nested);
         assertThat(printed()).isEqualTo("""
             who.name  Ann
@@ -75,8 +81,9 @@ final class CliOutputTest {
 
     @Test
     void eventOnATerminalKeepsItsColorsButNotThoseOfItsContent() {
-        EventLineBuilder line =
-                new EventLineBuilder(AnsiStyle.COLORED).name(new Value.Text("key")).content(new Value.Text("\u001b[31m"));
+        EventLineBuilder line = new EventLineBuilder(AnsiStyle.COLORED)
+                .name(new Value.Text("key"))
+                .content(new Value.Text("\u001b[31m"));
         output(OutputFormat.TABLE, 80, true).described(ANN, line.toString());
         assertThat(printed()).isEqualTo("\u001b[36mkey\u001b[0m  \\x1b[31m\n");
     }
@@ -115,7 +122,9 @@ final class CliOutputTest {
             }
         };
         CliOutput output = new CliOutput(
-                closed, err, new CliOutput.Settings(OutputFormat.TABLE, AnsiStyle.PLAIN, AnsiStyle.PLAIN, 0, false, false, false));
+                closed,
+                err,
+                new CliOutput.Settings(OutputFormat.TABLE, AnsiStyle.PLAIN, AnsiStyle.PLAIN, 0, false, false, false));
         assertThatThrownBy(() -> output.result(new Value.Text("x"))).isInstanceOf(UncheckedIOException.class);
     }
 }

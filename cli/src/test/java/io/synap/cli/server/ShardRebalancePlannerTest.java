@@ -30,14 +30,16 @@ class ShardRebalancePlannerTest {
 
     @Test
     void addedGroupGetsItsShareWithTheFewestMoves() {
-        ShardRebalancePlanner plan = new ShardRebalancePlanner(Map.of(1, shards(0, 32), 2, shards(32, 64), 3, List.of()), List.of());
+        ShardRebalancePlanner plan =
+                new ShardRebalancePlanner(Map.of(1, shards(0, 32), 2, shards(32, 64), 3, List.of()), List.of());
         assertThat(run(plan, shard -> true)).hasSize(21).allMatch(move -> move.to() == 3);
         assertThat(plan.isEven()).isTrue();
     }
 
     @Test
     void emptiedGroupGivesEverythingAwayAndGetsNothing() {
-        ShardRebalancePlanner plan = new ShardRebalancePlanner(Map.of(1, shards(0, 30), 2, shards(30, 34), 3, shards(34, 64)), List.of(2));
+        ShardRebalancePlanner plan =
+                new ShardRebalancePlanner(Map.of(1, shards(0, 30), 2, shards(30, 34), 3, shards(34, 64)), List.of(2));
         assertThat(run(plan, shard -> true)).hasSize(4).allMatch(move -> move.from() == 2);
         assertThat(plan.isEven()).isTrue();
     }

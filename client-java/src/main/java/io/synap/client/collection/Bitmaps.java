@@ -41,7 +41,9 @@ public final class Bitmaps {
     /** The number of bits that are set. */
     public CompletionStage<Long> count(String key) {
         return calls.call(
-                BITCOUNT, CollectionCommandSender.key(key), result -> result.get("count").integer());
+                BITCOUNT,
+                CollectionCommandSender.key(key),
+                result -> result.get("count").integer());
     }
 
     /** The offset of the first bit with this value. */

@@ -54,12 +54,18 @@ public final class Hashes<V> {
     }
 
     public CompletionStage<Optional<V>> get(String key, String field) {
-        return calls.call(GET, CollectionCommandSender.key(key).text("field", field), result -> calls.decodeIfAny(result.get("value")));
+        return calls.call(
+                GET,
+                CollectionCommandSender.key(key).text("field", field),
+                result -> calls.decodeIfAny(result.get("value")));
     }
 
     /** Those of the fields that exist. */
     public CompletionStage<Map<String, V>> get(String key, Collection<String> fields) {
-        return calls.call(MGET, CollectionCommandSender.key(key).texts("fields", fields), result -> calls.fields(result.get("values")));
+        return calls.call(
+                MGET,
+                CollectionCommandSender.key(key).texts("fields", fields),
+                result -> calls.fields(result.get("values")));
     }
 
     /** All fields whose names are text; empty if the key does not exist. */
@@ -92,6 +98,9 @@ public final class Hashes<V> {
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(LEN, CollectionCommandSender.key(key), result -> result.get("length").integer());
+        return calls.call(
+                LEN,
+                CollectionCommandSender.key(key),
+                result -> result.get("length").integer());
     }
 }

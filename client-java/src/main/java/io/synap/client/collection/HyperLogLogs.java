@@ -28,7 +28,10 @@ public final class HyperLogLogs<V> {
     }
 
     public CompletionStage<Long> count(String key) {
-        return calls.call(PFCOUNT, CollectionCommandSender.key(key), result -> result.get("count").integer());
+        return calls.call(
+                PFCOUNT,
+                CollectionCommandSender.key(key),
+                result -> result.get("count").integer());
     }
 
     /** Adds the elements of the sources to the destination, and returns its estimate. */

@@ -48,13 +48,17 @@ public final class Lists<V> {
     /** Removes and returns at most this many items. */
     public CompletionStage<List<V>> removeFirst(String key, int count) {
         return calls.call(
-                LPOP, CollectionCommandSender.key(key).integer("count", count), result -> calls.decodeAll(result.get("values")));
+                LPOP,
+                CollectionCommandSender.key(key).integer("count", count),
+                result -> calls.decodeAll(result.get("values")));
     }
 
     /** Removes and returns at most this many items. */
     public CompletionStage<List<V>> removeLast(String key, int count) {
         return calls.call(
-                RPOP, CollectionCommandSender.key(key).integer("count", count), result -> calls.decodeAll(result.get("values")));
+                RPOP,
+                CollectionCommandSender.key(key).integer("count", count),
+                result -> calls.decodeAll(result.get("values")));
     }
 
     /** Removes and returns the first item. Waits for one if the list is empty. */
@@ -100,6 +104,9 @@ public final class Lists<V> {
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(LEN, CollectionCommandSender.key(key), result -> result.get("length").integer());
+        return calls.call(
+                LEN,
+                CollectionCommandSender.key(key),
+                result -> result.get("length").integer());
     }
 }

@@ -42,17 +42,22 @@ public final class Places<V> {
     }
 
     public CompletionStage<Optional<Position>> position(String key, V member) {
-        return calls.call(GEOPOS, CollectionCommandSender.key(key).bytesList("members", List.of(calls.encode(member))), result -> {
-            Value point = result.get("coordinates").elements().getFirst();
-            return point.isNull() ? Optional.empty() : Optional.of(positionOf(point));
-        });
+        return calls.call(
+                GEOPOS,
+                CollectionCommandSender.key(key).bytesList("members", List.of(calls.encode(member))),
+                result -> {
+                    Value point = result.get("coordinates").elements().getFirst();
+                    return point.isNull() ? Optional.empty() : Optional.of(positionOf(point));
+                });
     }
 
     /** In meters; empty if one of the members is absent. */
     public CompletionStage<OptionalDouble> distance(String key, V one, V other) {
         return calls.call(
                 GEODIST,
-                CollectionCommandSender.key(key).bytes("member1", calls.encode(one)).bytes("member2", calls.encode(other)),
+                CollectionCommandSender.key(key)
+                        .bytes("member1", calls.encode(one))
+                        .bytes("member2", calls.encode(other)),
                 result -> CollectionCommandSender.scoreIfAny(result.get("distance")));
     }
 

@@ -57,7 +57,9 @@ public final class Sets<V> {
     /** Removes and returns at most this many random members. */
     public CompletionStage<List<V>> pop(String key, int count) {
         return calls.call(
-                POP, CollectionCommandSender.key(key).integer("count", count), result -> calls.decodeAll(result.get("members")));
+                POP,
+                CollectionCommandSender.key(key).integer("count", count),
+                result -> calls.decodeAll(result.get("members")));
     }
 
     public CompletionStage<List<V>> intersection(Collection<String> keys) {
@@ -76,6 +78,9 @@ public final class Sets<V> {
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(CARD, CollectionCommandSender.key(key), result -> result.get("size").integer());
+        return calls.call(
+                CARD,
+                CollectionCommandSender.key(key),
+                result -> result.get("size").integer());
     }
 }

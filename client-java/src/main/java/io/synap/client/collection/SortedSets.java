@@ -34,7 +34,9 @@ public final class SortedSets<V> {
     public CompletionStage<Boolean> put(String key, V member, double score) {
         return calls.call(
                 ZADD,
-                CollectionCommandSender.key(key).bytes("member", calls.encode(member)).text("score", CollectionCommandSender.text(score)),
+                CollectionCommandSender.key(key)
+                        .bytes("member", calls.encode(member))
+                        .text("score", CollectionCommandSender.text(score)),
                 result -> result.get("added").integer() > 0);
     }
 
@@ -42,7 +44,9 @@ public final class SortedSets<V> {
     public CompletionStage<Double> increment(String key, V member, double amount) {
         return calls.call(
                 ZINCRBY,
-                CollectionCommandSender.key(key).bytes("member", calls.encode(member)).text("increment", CollectionCommandSender.text(amount)),
+                CollectionCommandSender.key(key)
+                        .bytes("member", calls.encode(member))
+                        .text("increment", CollectionCommandSender.text(amount)),
                 result -> CollectionCommandSender.score(result.get("score")));
     }
 
@@ -58,7 +62,9 @@ public final class SortedSets<V> {
     public CompletionStage<Long> removeByScore(String key, double min, double max) {
         return calls.call(
                 ZREMRANGEBYSCORE,
-                CollectionCommandSender.key(key).text("min", CollectionCommandSender.text(min)).text("max", CollectionCommandSender.text(max)),
+                CollectionCommandSender.key(key)
+                        .text("min", CollectionCommandSender.text(min))
+                        .text("max", CollectionCommandSender.text(max)),
                 result -> result.get("removed").integer());
     }
 
@@ -105,16 +111,23 @@ public final class SortedSets<V> {
     /** Removes and returns at most this many members with the lowest scores. */
     public CompletionStage<List<Scored<V>>> popLowest(String key, int count) {
         return calls.call(
-                ZPOPMIN, CollectionCommandSender.key(key).integer("count", count), result -> calls.scored(result.get("members")));
+                ZPOPMIN,
+                CollectionCommandSender.key(key).integer("count", count),
+                result -> calls.scored(result.get("members")));
     }
 
     /** Removes and returns at most this many members with the highest scores. */
     public CompletionStage<List<Scored<V>>> popHighest(String key, int count) {
         return calls.call(
-                ZPOPMAX, CollectionCommandSender.key(key).integer("count", count), result -> calls.scored(result.get("members")));
+                ZPOPMAX,
+                CollectionCommandSender.key(key).integer("count", count),
+                result -> calls.scored(result.get("members")));
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(ZCARD, CollectionCommandSender.key(key), result -> result.get("count").integer());
+        return calls.call(
+                ZCARD,
+                CollectionCommandSender.key(key),
+                result -> result.get("count").integer());
     }
 }

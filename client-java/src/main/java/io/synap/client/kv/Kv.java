@@ -171,7 +171,8 @@ public final class Kv<V> {
 
     /** Sets the time when a key expires; false if the key does not exist. */
     public CompletionStage<Boolean> expireAt(String key, Instant deadline) {
-        return caller.call(KvCommands.EXPIRE, of(key).integer("expire_at_ms", KvArgumentChecks.deadlineMillis(deadline)), RESULT);
+        return caller.call(
+                KvCommands.EXPIRE, of(key).integer("expire_at_ms", KvArgumentChecks.deadlineMillis(deadline)), RESULT);
     }
 
     /** Removes the deadline of a key; false if the key does not exist or has no deadline. */
@@ -372,7 +373,9 @@ public final class Kv<V> {
     }
 
     private static Arguments move(String from, String to) {
-        return Arguments.none().text("source", KvArgumentChecks.named("from", from)).text("destination", KvArgumentChecks.named("to", to));
+        return Arguments.none()
+                .text("source", KvArgumentChecks.named("from", from))
+                .text("destination", KvArgumentChecks.named("to", to));
     }
 
     private static boolean flag(WireValue payload, String name) {

@@ -93,7 +93,12 @@ public final class PubSub<T> {
         channels.forEach(each -> named("channel", each));
         Arguments arguments = options.addTo(Arguments.none().texts("channels", channels));
         return subscriber -> new LivePublisher<>(
-                        caller.transport(), executor, SUBSCRIBE, arguments, options.buffer(), new PubSubEventDecoder<>(codec))
+                        caller.transport(),
+                        executor,
+                        SUBSCRIBE,
+                        arguments,
+                        options.buffer(),
+                        new PubSubEventDecoder<>(codec))
                 .subscribe(subscriber);
     }
 

@@ -102,7 +102,8 @@ public final class DeadLetters<T> {
 
     /** Removes all dead letters of a queue; returns how many. */
     public CompletionStage<Long> purge(String queue) {
-        return caller.call(PURGE, of(queue).text("scope", PurgeScope.DEAD.text()), QueueResponseDecoder.number("purged"));
+        return caller.call(
+                PURGE, of(queue).text("scope", PurgeScope.DEAD.text()), QueueResponseDecoder.number("purged"));
     }
 
     private static Arguments of(String queue) {

@@ -175,7 +175,8 @@ public final class Queues<T> {
 
     /** Publishes a message with options, such as a priority or a delay. */
     public CompletionStage<Published> publish(String queue, T payload, PublishOptions options) {
-        return caller.call(PUBLISH, message(of(queue), payload, options), each -> QueueResponseDecoder.published(each.tree()));
+        return caller.call(
+                PUBLISH, message(of(queue), payload, options), each -> QueueResponseDecoder.published(each.tree()));
     }
 
     /** Publishes several messages, all or none. */
@@ -348,7 +349,8 @@ public final class Queues<T> {
 
     /** Returns a builder for a worker that processes the messages of a queue. */
     public WorkerSetup<T> worker(String queue) {
-        return WorkerSetup.of(new WorkerDependencies(caller, executor), ClientQueueArgumentChecks.name("queue", queue), codec);
+        return WorkerSetup.of(
+                new WorkerDependencies(caller, executor), ClientQueueArgumentChecks.name("queue", queue), codec);
     }
 
     private static Arguments of(String queue) {

@@ -28,7 +28,8 @@ public final class RedriveOptions {
     }
 
     public RedriveOptions ratePerSecond(int letters) {
-        return new RedriveOptions(limit, ClientQueueArgumentChecks.within("ratePerSecond", letters, 1, Integer.MAX_VALUE));
+        return new RedriveOptions(
+                limit, ClientQueueArgumentChecks.within("ratePerSecond", letters, 1, Integer.MAX_VALUE));
     }
 
     Arguments writeTo(Arguments arguments) {

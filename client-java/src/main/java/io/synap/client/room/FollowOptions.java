@@ -39,7 +39,8 @@ public record FollowOptions(
 
     /** Joins the room as this member with a JSON document that other members see. */
     public FollowOptions as(String who, String json) {
-        return new FollowOptions(from, create, true, Optional.of(RoomArgumentChecks.named("who", who)), Optional.of(json), buffer);
+        return new FollowOptions(
+                from, create, true, Optional.of(RoomArgumentChecks.named("who", who)), Optional.of(json), buffer);
     }
 
     public FollowOptions buffer(int events) {

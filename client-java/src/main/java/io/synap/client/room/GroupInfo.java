@@ -40,7 +40,8 @@ public record GroupInfo(
                                 each.get("member_id").text(),
                                 Duration.ofMillis(each.get("session_timeout_ms").integer()),
                                 RoomResponseFields.time(each.get("session_expires_at")),
-                                RoomResponseFields.list(each.get("partitions"), number -> Math.toIntExact(number.integer())))),
+                                RoomResponseFields.list(
+                                        each.get("partitions"), number -> Math.toIntExact(number.integer())))),
                 RoomResponseFields.list(value.get("partitions"), CommittedOffset::read),
                 value.get("lag").integer());
     }

@@ -25,7 +25,8 @@ public record GroupSettings(String source, boolean ofRoom, Strategy strategy, Op
     }
 
     public static GroupSettings ofTopic(String topic) {
-        return new GroupSettings(RoomArgumentChecks.named("topic", topic), false, Strategy.ROUND_ROBIN, Optional.empty());
+        return new GroupSettings(
+                RoomArgumentChecks.named("topic", topic), false, Strategy.ROUND_ROBIN, Optional.empty());
     }
 
     public static GroupSettings ofRoom(String room) {

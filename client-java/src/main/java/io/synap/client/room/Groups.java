@@ -82,8 +82,8 @@ public final class Groups {
      */
     public CompletionStage<Assignment> join(String group, String member, Optional<Duration> sessionTimeout) {
         Arguments arguments = of(group, member);
-        sessionTimeout.ifPresent(
-                longest -> arguments.integer("session_timeout_ms", RoomArgumentChecks.someMillis("sessionTimeout", longest)));
+        sessionTimeout.ifPresent(longest ->
+                arguments.integer("session_timeout_ms", RoomArgumentChecks.someMillis("sessionTimeout", longest)));
         return caller.call(RoomCommands.GROUP_JOIN, arguments, ASSIGNMENT);
     }
 

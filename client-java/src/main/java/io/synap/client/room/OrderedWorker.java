@@ -113,7 +113,8 @@ final class OrderedWorker<T> implements Worker, OffsetCommitter.Owner {
      * running.
      */
     private void stayMember() {
-        ConsumerGroupMembership joined = ConsumerGroupMembership.join(options.groups, options.group, options.member, options.sessionTimeout);
+        ConsumerGroupMembership joined =
+                ConsumerGroupMembership.join(options.groups, options.group, options.member, options.sessionTimeout);
         membership = joined;
         pauses.reset();
         followed = 0;

@@ -62,7 +62,8 @@ public final class Rooms<T> {
      * yet.
      */
     public SharedGroup<T> group(String room, String group) {
-        return new SharedGroup<>(caller, executor, codec, of(room).text("group", RoomArgumentChecks.named("group", group)));
+        return new SharedGroup<>(
+                caller, executor, codec, of(room).text("group", RoomArgumentChecks.named("group", group)));
     }
 
     /** The shared groups of a room, ordered by name, read page by page. */
@@ -88,7 +89,10 @@ public final class Rooms<T> {
     /** Returns a builder for a worker of an exclusive group, which processes the events of each partition in order. */
     public OrderedWorkerBuilder<T> orderedWorker(String group) {
         return new OrderedWorkerBuilder<>(
-                new Groups(caller), new Rooms<>(caller, executor, Codec.bytes()), events, RoomArgumentChecks.named("group", group));
+                new Groups(caller),
+                new Rooms<>(caller, executor, Codec.bytes()),
+                events,
+                RoomArgumentChecks.named("group", group));
     }
 
     /** Creates a room. Fails with ROOM_EXISTS if it exists. */
@@ -173,7 +177,8 @@ public final class Rooms<T> {
         return caller.call(
                 RoomCommands.PUBLISH_ALL,
                 of(room).objects("events", encoded),
-                payload -> RoomResponseFields.list(payload.tree().get("events"), each -> PublishedEvent.read(room, each)));
+                payload ->
+                        RoomResponseFields.list(payload.tree().get("events"), each -> PublishedEvent.read(room, each)));
     }
 
     /** Reads a page of at most 100 events. */

@@ -220,12 +220,17 @@ public final class SharedGroup<T> {
 
     /** Extends the lease: it ends this long from now. */
     public CompletionStage<Void> extend(GroupDelivery<T> delivery, Duration lease) {
-        return one(RoomCommands.EXTEND, name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)), delivery);
+        return one(
+                RoomCommands.EXTEND,
+                name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)),
+                delivery);
     }
 
     public CompletionStage<List<Settled>> extendAll(Collection<String> receipts, Duration lease) {
         return several(
-                RoomCommands.EXTEND, name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)), receipts);
+                RoomCommands.EXTEND,
+                name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)),
+                receipts);
     }
 
     private CompletionStage<Void> one(Command command, Arguments arguments, GroupDelivery<T> delivery) {
@@ -308,7 +313,8 @@ public final class SharedGroup<T> {
     public CompletionStage<EventRedriveState> redrive(DeadEvents which, int perSecond) {
         return caller.call(
                 RoomCommands.REDRIVE,
-                which.addTo(name.copy()).integer("rate_per_second", RoomArgumentChecks.notNegative("perSecond", perSecond)),
+                which.addTo(name.copy())
+                        .integer("rate_per_second", RoomArgumentChecks.notNegative("perSecond", perSecond)),
                 SharedGroup::state);
     }
 

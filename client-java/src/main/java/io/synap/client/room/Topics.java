@@ -49,7 +49,8 @@ public final class Topics<T> {
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings) {
         return caller.call(
                 RoomCommands.TOPIC_CREATE,
-                settings.addTo(of(topic).integer("num_partitions", RoomArgumentChecks.positive("partitions", partitions))),
+                settings.addTo(
+                        of(topic).integer("num_partitions", RoomArgumentChecks.positive("partitions", partitions))),
                 RoomCommands.DONE);
     }
 
@@ -82,7 +83,9 @@ public final class Topics<T> {
     public CompletionStage<PublishedToTopic> publish(String topic, int partition, NewEvent<T> event) {
         return caller.call(
                 RoomCommands.TOPIC_PUBLISH,
-                event.addTo(of(topic).integer("partition_id", RoomArgumentChecks.notNegative("partition", partition)), codec),
+                event.addTo(
+                        of(topic).integer("partition_id", RoomArgumentChecks.notNegative("partition", partition)),
+                        codec),
                 payload -> PublishedToTopic.read(topic, payload.tree()));
     }
 
@@ -96,7 +99,8 @@ public final class Topics<T> {
         return caller.call(
                 RoomCommands.TOPIC_PUBLISH,
                 of(topic).objects("events", encoded),
-                payload -> RoomResponseFields.list(payload.tree().get("results"), each -> PublishedToTopic.read(topic, each)));
+                payload -> RoomResponseFields.list(
+                        payload.tree().get("results"), each -> PublishedToTopic.read(topic, each)));
     }
 
     /** Reads a page of a partition's events. */

@@ -58,7 +58,12 @@ final class ResumableSubscription implements Feed {
 
     private boolean sendingCredit;
 
-    ResumableSubscription(ClientSubscriptionRegistry feeds, Outbound outbound, Request request, Listener listener, long deadlineNanos) {
+    ResumableSubscription(
+            ClientSubscriptionRegistry feeds,
+            Outbound outbound,
+            Request request,
+            Listener listener,
+            long deadlineNanos) {
         this.feeds = feeds;
         this.outbound = outbound;
         this.request = request;

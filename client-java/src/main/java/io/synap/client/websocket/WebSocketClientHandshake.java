@@ -31,7 +31,8 @@ final class WebSocketClientHandshake {
      * @throws LoginRefusedException if the server does not accept it
      * @throws ProtocolException if the response is not a WebSocket with Synap's subprotocol
      */
-    static void perform(URI endpoint, String authorization, OutputStream out, WebSocketFrameInput in, SecureRandom random)
+    static void perform(
+            URI endpoint, String authorization, OutputStream out, WebSocketFrameInput in, SecureRandom random)
             throws IOException {
         byte[] bytes = new byte[KEY_BYTES];
         random.nextBytes(bytes);

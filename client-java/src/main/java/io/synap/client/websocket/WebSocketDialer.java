@@ -26,7 +26,8 @@ final class WebSocketDialer {
     private boolean late;
     private boolean closed;
 
-    WebSocketDialer(Connection.Owner owner, int inFlightMax, long timeoutNanos, TlsFiles tls, Supplier<String> authorization) {
+    WebSocketDialer(
+            Connection.Owner owner, int inFlightMax, long timeoutNanos, TlsFiles tls, Supplier<String> authorization) {
         this.authorization = authorization;
         this.owner = owner;
         this.inFlightMax = inFlightMax;

@@ -146,7 +146,9 @@ final class WebSocketFrameInput {
             parts = collected;
         } else if (opcode != WebSocketOpcode.CONTINUATION || collected == null) {
             throw new ProtocolException(
-                    opcode == WebSocketOpcode.TEXT ? "the server sent a text message" : "the server sent an unexpected frame");
+                    opcode == WebSocketOpcode.TEXT
+                            ? "the server sent a text message"
+                            : "the server sent an unexpected frame");
         }
         if (collected.size() > MESSAGE_BYTES_MAX - (to - from)) {
             throw new ProtocolException("a message has more than " + MESSAGE_BYTES_MAX + " bytes");

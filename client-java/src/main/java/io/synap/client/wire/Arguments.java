@@ -151,7 +151,9 @@ public final class Arguments {
     /** Writes the part of an entry before its value. */
     private void entry(String name, int valueBytes) {
         byte[] nameBytes = name.getBytes(StandardCharsets.UTF_8);
-        out.head(ProtobufTags.REQUEST_PAYLOAD, WireWriter.fieldBytes(nameBytes.length) + WireWriter.fieldBytes(valueBytes));
+        out.head(
+                ProtobufTags.REQUEST_PAYLOAD,
+                WireWriter.fieldBytes(nameBytes.length) + WireWriter.fieldBytes(valueBytes));
         out.field(ProtobufTags.NAME, nameBytes);
         out.head(ProtobufTags.VALUE, valueBytes);
     }

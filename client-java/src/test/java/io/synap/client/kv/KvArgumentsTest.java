@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.codec.Codec;
-import io.synap.client.transport.StubTransport;
 import io.synap.client.transport.Caller;
+import io.synap.client.transport.StubTransport;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;

@@ -245,7 +245,8 @@ final class ClientSubscriptionRegistryTest {
         Heard heard = new Heard();
         try (ScriptedServer server = new ScriptedServer(ScriptedServerConnection::reset);
                 WebSocketTransport client = new WebSocketTransport(
-                        TransportFixtures.options(List.of(server.uri()), 64, Duration.ofSeconds(60)), Duration.ofMillis(200))) {
+                        TransportFixtures.options(List.of(server.uri()), 64, Duration.ofSeconds(60)),
+                        Duration.ofMillis(200))) {
             var _ = client.open(ROOM, heard);
             heard.tells("ended NOT_CONNECTED");
         }

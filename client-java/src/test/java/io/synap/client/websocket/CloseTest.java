@@ -101,7 +101,10 @@ final class CloseTest {
         try (ScriptedServer server = new ScriptedServer(WELL)) {
             WebSocketTransport client = TransportFixtures.of(server);
             Call<Value> read = new Call<>(
-                    TransportFixtures.READ, Arguments.none(), WireValue::tree, System.nanoTime() + TimeUnit.SECONDS.toNanos(20));
+                    TransportFixtures.READ,
+                    Arguments.none(),
+                    WireValue::tree,
+                    System.nanoTime() + TimeUnit.SECONDS.toNanos(20));
             // Before the call is sent: otherwise the callback could run on this thread.
             CompletableFuture<Boolean> onItsThread = read.thenApply(value -> {
                 client.close();

@@ -74,7 +74,8 @@ final class ConnectTest {
         try (ServerSocket peer = new ServerSocket(0, 1, loopback);
                 Socket held = new Socket(loopback, peer.getLocalPort(), loopback, 0);
                 WebSocketTransport client = timer.client(URI.create("ws://127.0.0.1:" + held.getLocalPort() + "/ws"))) {
-            AwaitilityDefaults.await().until(() -> client.outbound.notConnected().detail().contains("cannot connect"));
+            AwaitilityDefaults.await()
+                    .until(() -> client.outbound.notConnected().detail().contains("cannot connect"));
             for (Command each : List.of(TransportFixtures.READ, TransportFixtures.WRITE, TransportFixtures.ONCE)) {
                 assertThat(notConnected(client, each, TransportFixtures.DEADLINE))
                         .contains("127.0.0.1:" + held.getLocalPort(), "refused");
@@ -96,8 +97,8 @@ final class ConnectTest {
         };
         try (ScriptedServer server =
                 new ScriptedServer(wire -> wire.performHandshake().ignoreAll())) {
-            WebSocketDialer dialer =
-                    new WebSocketDialer(nobody, 4, TimeUnit.SECONDS.toNanos(20), TlsFiles.NONE, WebSocketOptions.ANONYMOUS);
+            WebSocketDialer dialer = new WebSocketDialer(
+                    nobody, 4, TimeUnit.SECONDS.toNanos(20), TlsFiles.NONE, WebSocketOptions.ANONYMOUS);
             Connection connection =
                     dialer.dial(server.uri(), InetAddress.getByName("127.0.0.2"), InetAddress.getLoopbackAddress());
             connection.abort();
@@ -128,7 +129,8 @@ final class ConnectTest {
                 WebSocketTransport client = timer.client(server.uri())) {
             URI uri = server.uri();
             server.awaitAccepted(5);
-            assertThat(notConnected(client, TransportFixtures.READ, TransportFixtures.DEADLINE)).contains("cannot connect");
+            assertThat(notConnected(client, TransportFixtures.READ, TransportFixtures.DEADLINE))
+                    .contains("cannot connect");
             assertThat(warnings.stream().filter(each -> each.contains(uri.toString())))
                     .singleElement()
                     .asString()
@@ -147,7 +149,8 @@ final class ConnectTest {
                 WebSocketTransport withOne = timer.client(silent.uri())) {
             silent.awaitAccepted(2);
             timer.expire(TransportFixtures.CONNECT_TIMEOUT);
-            assertThat(result(call(withBoth, TransportFixtures.WRITE, deadline))).isEqualTo("done");
+            assertThat(result(call(withBoth, TransportFixtures.WRITE, deadline)))
+                    .isEqualTo("done");
             silent.awaitAccepted(3);
             assertThat(notConnected(withOne, TransportFixtures.ONCE, deadline)).contains("the handshake timed out");
         }

@@ -96,7 +96,8 @@ final class FramesTest {
             }
             sent.writeBytes(frame(0x80 | WebSocketOpcode.CLOSE, new byte[] {3, (byte) 0xe9, 'b', 'y', 'e'}));
             Kept kept = new Kept();
-            WebSocketFrameInput.Closing closing = new WebSocketFrameInput(inPieces(sent.toByteArray(), random), kept).readAll();
+            WebSocketFrameInput.Closing closing =
+                    new WebSocketFrameInput(inPieces(sent.toByteArray(), random), kept).readAll();
             assertThat(kept.messages.toArray(byte[][]::new))
                     .as("seed %d round %d", seed, round)
                     .isDeepEqualTo(messages.toArray(byte[][]::new));
@@ -124,8 +125,9 @@ final class FramesTest {
                     .as(Arrays.toString(each))
                     .isInstanceOf(ProtocolException.class);
         }
-        assertThatThrownBy(() ->
-                        new WebSocketFrameInput(new ByteArrayInputStream(new byte[] {(byte) 0x82, 5, 1}), new Kept()).readAll())
+        assertThatThrownBy(() -> new WebSocketFrameInput(
+                                new ByteArrayInputStream(new byte[] {(byte) 0x82, 5, 1}), new Kept())
+                        .readAll())
                 .isInstanceOf(EOFException.class);
     }
 
@@ -154,6 +156,7 @@ final class FramesTest {
 
     @Test
     void theAnswerToAKeyIsThatOfTheRfc() {
-        assertThat(WebSocketClientHandshake.answer("dGhlIHNhbXBsZSBub25jZQ==")).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
+        assertThat(WebSocketClientHandshake.answer("dGhlIHNhbXBsZSBub25jZQ=="))
+                .isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
     }
 }

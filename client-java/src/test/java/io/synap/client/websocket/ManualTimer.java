@@ -14,7 +14,10 @@ final class ManualTimer {
 
     WebSocketTransport client(Duration silence, URI... endpoints) {
         return new WebSocketTransport(
-                TransportFixtures.options(List.of(endpoints), 64, silence), TransportFixtures.DEADLINE, List.of(), () -> nanos);
+                TransportFixtures.options(List.of(endpoints), 64, silence),
+                TransportFixtures.DEADLINE,
+                List.of(),
+                () -> nanos);
     }
 
     /** Expires the timeouts of this length that have begun, but no later ones. */

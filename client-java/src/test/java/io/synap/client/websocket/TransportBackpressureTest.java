@@ -122,7 +122,10 @@ final class TransportBackpressureTest {
                 WebSocketTransport client = TransportFixtures.of(server, 2)) {
             BlockingQueue<Call<Value>> fromCallback = new LinkedBlockingQueue<>(10);
             Call<Value> first = new Call<>(
-                    TransportFixtures.WRITE, Arguments.none(), WireValue::tree, System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
+                    TransportFixtures.WRITE,
+                    Arguments.none(),
+                    WireValue::tree,
+                    System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
             // Before the call is sent: otherwise the callback could run on this thread, which may block.
             var _ = first.thenRun(() -> {
                 for (int i = 0; i < 10; i++) {
@@ -271,9 +274,10 @@ final class TransportBackpressureTest {
         try (ScriptedServer server =
                         new ScriptedServer(wire -> wire.performHandshake().answerAll());
                 WebSocketTransport client = TransportFixtures.of(server)) {
-            CompletableFuture<Object> thrown = call(client, TransportFixtures.READ).thenApply(value -> {
-                throw new IllegalStateException("in a callback");
-            });
+            CompletableFuture<Object> thrown = call(client, TransportFixtures.READ)
+                    .thenApply(value -> {
+                        throw new IllegalStateException("in a callback");
+                    });
             Call<Value> broken = new Call<>(
                     TransportFixtures.READ,
                     Arguments.none(),

@@ -1,10 +1,10 @@
 package io.synap.console;
 
+import io.synap.analysis.parse.LogLineReader;
+import io.synap.analysis.parse.LogStreamParser;
 import io.synap.analysis.parse.MultilineDetector;
 import io.synap.analysis.parse.ParsedLogEntry;
-import io.synap.analysis.parse.LogLineReader;
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.parse.LogStreamParser;
 import io.synap.analysis.store.RawLineBatch;
 import io.synap.analysis.upload.UploadedLogText;
 import io.synap.protocol.error.ErrorCode;

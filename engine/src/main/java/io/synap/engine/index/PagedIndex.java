@@ -1,8 +1,8 @@
 package io.synap.engine.index;
 
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;

@@ -46,7 +46,10 @@ final class BTreeCollection extends CollectionEncoding {
     }
 
     BTreeCollection open(long entry) {
-        return open(KeyValueEntry.type(entry), membersRoot(KeyValueEntry.value(entry)), orderRoot(KeyValueEntry.value(entry)));
+        return open(
+                KeyValueEntry.type(entry),
+                membersRoot(KeyValueEntry.value(entry)),
+                orderRoot(KeyValueEntry.value(entry)));
     }
 
     BTreeCollection open(ValueType newType, long membersRoot, long orderRoot) {
@@ -72,7 +75,10 @@ final class BTreeCollection extends CollectionEncoding {
             length += KeyValueEntry.putTimed(target + length, deadlineAt(0), last);
         }
         return content.collection(
-                KeyValueEntry.form(type) | KeyValueEntry.TREES | (timed ? KeyValueEntry.TIMED : 0), target, length, changedInPlace);
+                KeyValueEntry.form(type) | KeyValueEntry.TREES | (timed ? KeyValueEntry.TIMED : 0),
+                target,
+                length,
+                changedInPlace);
     }
 
     /** Writes the start of the entry's value, and returns its length. */
@@ -96,8 +102,9 @@ final class BTreeCollection extends CollectionEncoding {
     /** A digest of the items; for a sample, of some of them. */
     long digest(long state, DigestSample sample) {
         long count = count();
-        int turns =
-                sample.bits() == 0 ? 1 : (int) Math.min(count, Math.ceilDiv(BTreePage.weight(ranked().root), SAMPLE_BYTES));
+        int turns = sample.bits() == 0
+                ? 1
+                : (int) Math.min(count, Math.ceilDiv(BTreePage.weight(ranked().root), SAMPLE_BYTES));
         long each = Math.ceilDiv(count, turns);
         long from = each * sample.turn(turns);
         long digest = KeyHash.mix(KeyHash.mix(state, count), bytes(ranked().root) + bytes(order.root));

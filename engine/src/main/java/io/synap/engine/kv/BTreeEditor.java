@@ -1,8 +1,8 @@
 package io.synap.engine.kv;
 
 import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * Changes trees at the position of a {@link BTreeCursor}. Confined to its shard's lock. Pages on the path that are shared are copied first.
@@ -95,7 +95,10 @@ final class BTreeEditor {
         BTreePage.addTotals(full, -BTreePage.count(fresh), -BTreePage.weight(fresh));
         if (full == path.root) {
             path.root = pages.create(level + 1, BTreePage.shape(left));
-            BTreePage.addTotals(path.root, BTreePage.count(left) + BTreePage.count(right), BTreePage.weight(left) + BTreePage.weight(right));
+            BTreePage.addTotals(
+                    path.root,
+                    BTreePage.count(left) + BTreePage.count(right),
+                    BTreePage.weight(left) + BTreePage.weight(right));
             BTreePage.insert(path.root, 0, 0, record.address(), BTreePage.CHILD_BYTES);
             path.pages[level + 1] = path.root;
             path.slots[level + 1] = 0;
@@ -135,7 +138,12 @@ final class BTreeEditor {
             BTreePage.markLarge(target);
         }
         for (int at = from; at < to; at++) {
-            BTreePage.insert(target, BTreePage.slots(target), BTreePage.key(source, at), BTreePage.record(source, at), length(source, at));
+            BTreePage.insert(
+                    target,
+                    BTreePage.slots(target),
+                    BTreePage.key(source, at),
+                    BTreePage.record(source, at),
+                    length(source, at));
         }
     }
 
@@ -217,7 +225,8 @@ final class BTreeEditor {
     private boolean merge(long parent, int at) {
         if (at < 0
                 || at + 1 >= BTreePage.slots(parent)
-                || BTreePage.filled(BTreePage.child(parent, at)) + BTreePage.filled(BTreePage.child(parent, at + 1)) > MERGED_MAX) {
+                || BTreePage.filled(BTreePage.child(parent, at)) + BTreePage.filled(BTreePage.child(parent, at + 1))
+                        > MERGED_MAX) {
             return false;
         }
         long left = pages.own(BTreePage.child(parent, at));
@@ -250,7 +259,9 @@ final class BTreeEditor {
 
     private static int length(long page, int at) {
         long stored = BTreePage.record(page, at);
-        return BTreePage.level(page) > 0 ? BTreePage.CHILD_BYTES : (int) (CollectionElement.skip(stored, BTreePage.hasPairs(page)) - stored);
+        return BTreePage.level(page) > 0
+                ? BTreePage.CHILD_BYTES
+                : (int) (CollectionElement.skip(stored, BTreePage.hasPairs(page)) - stored);
     }
 
     private static long count(long page, int at) {

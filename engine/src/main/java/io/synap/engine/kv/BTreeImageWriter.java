@@ -1,8 +1,8 @@
 package io.synap.engine.kv;
 
 import io.synap.engine.image.ShardImageBuffer;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
@@ -33,7 +33,8 @@ public final class BTreeImageWriter {
 
     public void add(BTreePageAllocator pages, long tree, int itsDatabase) {
         roots.open(tree).retain();
-        byte[] copy = RawMemory.toArray(tree, (int) (KeyValueEntry.value(tree) - tree) + KeyValueEntry.valueLength(tree));
+        byte[] copy =
+                RawMemory.toArray(tree, (int) (KeyValueEntry.value(tree) - tree) + KeyValueEntry.valueLength(tree));
         waiting.add(new Held(pages, copy, itsDatabase, roots.members.root, roots.order.root));
         bytes += HELD_BYTES + copy.length;
     }
@@ -73,7 +74,13 @@ public final class BTreeImageWriter {
         int length = KeyValueEntry.keyLength(of) + EncodedOperation.valueLength(piece);
         target.ensure(ShardImageBuffer.itemBytes(flags, 0, length));
         long at = target.begin(
-                KeyValueEntry.version(of), OperationType.TREE_ITEM, flags, KeyValueEntry.keyLength(of), 0, KeyValueEntry.deadline(of), 0);
+                KeyValueEntry.version(of),
+                OperationType.TREE_ITEM,
+                flags,
+                KeyValueEntry.keyLength(of),
+                0,
+                KeyValueEntry.deadline(of),
+                0);
         target.database(database);
         RawMemory.copy(EncodedOperation.key(piece), at, length);
         target.end(at + length);

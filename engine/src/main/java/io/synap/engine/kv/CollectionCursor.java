@@ -70,7 +70,9 @@ public final class CollectionCursor implements AutoCloseable {
 
     /** The number of items in the entry of a collection. */
     public static long size(long entry, long now) {
-        CollectionEncoding form = KeyValueEntry.has(entry, KeyValueEntry.TREES) ? new BTreeCollection(null).open(entry) : new PackedCollection().open(entry);
+        CollectionEncoding form = KeyValueEntry.has(entry, KeyValueEntry.TREES)
+                ? new BTreeCollection(null).open(entry)
+                : new PackedCollection().open(entry);
         return form.count() - form.countExpired(now);
     }
 
@@ -90,7 +92,9 @@ public final class CollectionCursor implements AutoCloseable {
         pages = owner;
         time = now;
         ranks = form.count();
-        boolean due = entry != 0 && KeyValueEntry.has(entry, KeyValueEntry.TIMED) && KeyValueEntry.firstFieldDeadline(entry) <= now;
+        boolean due = entry != 0
+                && KeyValueEntry.has(entry, KeyValueEntry.TIMED)
+                && KeyValueEntry.firstFieldDeadline(entry) <= now;
         size = due ? ranks - form.countExpired(now) : ranks;
         pieces = 0;
         return this;
@@ -298,8 +302,9 @@ public final class CollectionCursor implements AutoCloseable {
             return 0;
         }
         ValueType type = type();
-        int options =
-                type == ValueType.HASH && (isSmall() || trees.order.root != 0) ? CollectionOperationWriter.WITH_DEADLINES : 0;
+        int options = type == ValueType.HASH && (isSmall() || trees.order.root != 0)
+                ? CollectionOperationWriter.WITH_DEADLINES
+                : 0;
         var _ = first ? out.replace(type, key, keyLength, options, deadline) : out.put(type, key, keyLength, options);
         for (; more; more = out.itemBytes() < PIECE_BYTES && next()) {
             out.member(member(), memberLength());

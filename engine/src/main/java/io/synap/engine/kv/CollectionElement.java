@@ -18,7 +18,8 @@ final class CollectionElement {
     private static final int DEADLINE_BYTES = 1 + Long.BYTES;
 
     /** The most that an item needs in a tree. */
-    static final int TREE_BYTES_MAX = DEADLINE_BYTES + 2 * (CollectionScalar.HEAD_BYTES_MAX + CollectionScalar.INLINE_BYTES_MAX);
+    static final int TREE_BYTES_MAX =
+            DEADLINE_BYTES + 2 * (CollectionScalar.HEAD_BYTES_MAX + CollectionScalar.INLINE_BYTES_MAX);
 
     final CollectionScalar member;
     final CollectionScalar value = new CollectionScalar();

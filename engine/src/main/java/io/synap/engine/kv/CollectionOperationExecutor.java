@@ -10,10 +10,10 @@ import static io.synap.protocol.operation.CollectionOperationWriter.WITH_DEADLIN
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.ValueType;
 
 /** Executes the operations that {@link CollectionOperationWriter} describes, and the expiry of fields. Confined to its shard's lock. */

@@ -39,7 +39,8 @@ public final class KeyOperationExecutor {
     /** The result of an operation whose growth is calculated without executing it. */
     private final OperationOutcome planned = new OperationOutcome();
 
-    private final long scratch = Arena.global().allocate(RateLimiterValueCodec.BYTES_MAX).address();
+    private final long scratch =
+            Arena.global().allocate(RateLimiterValueCodec.BYTES_MAX).address();
 
     // The current operation.
     private long operation;
@@ -258,7 +259,8 @@ public final class KeyOperationExecutor {
     }
 
     private void incrementFloat(OperationOutcome outcome, ValueSink sink) {
-        String base = present == 0 ? "0" : DecimalText.text(KeyValueEntry.value(present), KeyValueEntry.valueLength(present));
+        String base =
+                present == 0 ? "0" : DecimalText.text(KeyValueEntry.value(present), KeyValueEntry.valueLength(present));
         String delta = DecimalText.text(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
         BigDecimal left = DecimalText.decimal(base);
         BigDecimal right = DecimalText.decimal(delta);

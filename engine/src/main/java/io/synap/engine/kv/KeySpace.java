@@ -229,7 +229,8 @@ public final class KeySpace {
         return sample.hasHash(hash) ? KeyValueEntry.digest(entry, sample) : 0;
     }
 
-    private boolean storeInPlace(long entry, int keyLength, long version, long deadline, ValuePatch content, int access) {
+    private boolean storeInPlace(
+            long entry, int keyLength, long version, long deadline, ValuePatch content, int access) {
         int total = content.total();
         boolean large = KeyValueEntry.isLarge(entry);
         boolean expires = deadline != 0;
@@ -253,7 +254,8 @@ public final class KeySpace {
             LargeValueAllocator.write(value, content.at, content.length, content.source);
         } else {
             // The size of the block is at the start of its page, which is seldom in the processor's cache.
-            if (total != KeyValueEntry.valueLength(entry) && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, expires, total))) {
+            if (total != KeyValueEntry.valueLength(entry)
+                    && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, expires, total))) {
                 return false;
             }
             long value = KeyValueEntry.value(entry);
@@ -263,7 +265,8 @@ public final class KeySpace {
             }
             RawMemory.copy(content.source, value + content.at, content.length);
         }
-        KeyValueEntry.putHeader(entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, total, access);
+        KeyValueEntry.putHeader(
+                entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, total, access);
         return true;
     }
 
@@ -271,7 +274,8 @@ public final class KeySpace {
         int total = content.total();
         boolean large = isLarge(total);
         long entry = entries.allocate(KeyValueEntry.blockBytes(keyLength, deadline != 0, large ? 8 : total));
-        KeyValueEntry.putHeader(entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, total, access);
+        KeyValueEntry.putHeader(
+                entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, total, access);
         RawMemory.copy(key, KeyValueEntry.key(entry), keyLength);
         if (large) {
             boolean moved = content.keepsLarge();

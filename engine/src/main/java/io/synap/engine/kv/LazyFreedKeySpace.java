@@ -28,7 +28,12 @@ public final class LazyFreedKeySpace {
 
     private long position;
 
-    LazyFreedKeySpace(KeyHashTable table, LargeValueAllocator largeValues, List<SlabAllocator> slabs, BTreePageAllocator trees, long treeCount) {
+    LazyFreedKeySpace(
+            KeyHashTable table,
+            LargeValueAllocator largeValues,
+            List<SlabAllocator> slabs,
+            BTreePageAllocator trees,
+            long treeCount) {
         this.trees = trees;
         this.treeCount = treeCount;
         this.table = table;

@@ -1,7 +1,7 @@
 package io.synap.engine.kv;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -70,7 +70,9 @@ final class LazyRangeDeleter {
         RawMemory.copy(range.key, 0, name, range.key.length);
         long slot = keys.table.slotOf(keys.table.hashOf(name, range.key.length), name, range.key.length);
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
-        if (entry != 0 && KeyValueEntry.has(entry, KeyValueEntry.TREES) && KeyValueEntry.type(entry) == ValueType.SORTED_SET) {
+        if (entry != 0
+                && KeyValueEntry.has(entry, KeyValueEntry.TREES)
+                && KeyValueEntry.type(entry) == ValueType.SORTED_SET) {
             set.open(entry);
             removed.root = range.root;
             long done = 0;

@@ -1,7 +1,7 @@
 package io.synap.engine.kv;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
 import org.jspecify.annotations.Nullable;
 

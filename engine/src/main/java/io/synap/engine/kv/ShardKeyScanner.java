@@ -89,7 +89,9 @@ public final class ShardKeyScanner {
     }
 
     private static long cursor(long position, int depth, int home) {
-        return position >>> (64 - KeyHashTable.DEPTH_MAX) << (HOME_BITS + DEPTH_BITS) | (long) depth << HOME_BITS | home;
+        return position >>> (64 - KeyHashTable.DEPTH_MAX) << (HOME_BITS + DEPTH_BITS)
+                | (long) depth << HOME_BITS
+                | home;
     }
 
     /** A random entry that is not expired, or 0 if none is found after a limited search. */
@@ -106,7 +108,9 @@ public final class ShardKeyScanner {
         long segment = keys.table.segment(position);
         for (int i = 0; i < RANDOM_SLOTS_MAX; i++) {
             long slot = HashTableSegment.slot(segment, at);
-            if (slot != 0 && HashTableSegment.entry(slot) != spared && !KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
+            if (slot != 0
+                    && HashTableSegment.entry(slot) != spared
+                    && !KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
                 return HashTableSegment.entry(slot);
             }
             at = HashTableSegment.next(at);
@@ -137,7 +141,9 @@ public final class ShardKeyScanner {
             for (int n = 0; n < HashTableSegment.SLOTS && found < SAMPLES_IN_A_ROW; n++) {
                 long slot = HashTableSegment.slot(segment, at);
                 at = HashTableSegment.next(at);
-                if (slot == 0 || HashTableSegment.entry(slot) == spared || KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
+                if (slot == 0
+                        || HashTableSegment.entry(slot) == spared
+                        || KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
                     continue;
                 }
                 found++;

@@ -70,7 +70,8 @@ final class TreePageDefragmenter {
                 if (page == path.root) {
                     path.root = path.pages[level];
                 } else {
-                    RawMemory.putLong(BTreePage.record(path.pages[level + 1], path.slots[level + 1]), path.pages[level]);
+                    RawMemory.putLong(
+                            BTreePage.record(path.pages[level + 1], path.slots[level + 1]), path.pages[level]);
                 }
             }
         }

@@ -24,11 +24,13 @@ final class DeliveryFailureHandler {
             Queue queue, long message, DeliveryHistoryEvent event, long error, int errorLength, long delay, long now) {
         DeliveryFailureKind end = endOf(delay);
         int own = QueueMessageBlock.maxDeliveries(message);
-        if (end.isLast(QueueMessageBlock.deliveryCount(message), own > 0 ? own : queue.setting(QueueSetting.MAX_DELIVERIES))) {
+        if (end.isLast(
+                QueueMessageBlock.deliveryCount(message), own > 0 ? own : queue.setting(QueueSetting.MAX_DELIVERIES))) {
             deadLetter(queue, message, DeathReason.MAX_DELIVERIES, event, error, errorLength, now);
             return;
         }
-        long told = MessageBlockFactory.withEvent(queue.memory, message, eventOf(delay, event), error, errorLength, 0, now);
+        long told =
+                MessageBlockFactory.withEvent(queue.memory, message, eventOf(delay, event), error, errorLength, 0, now);
         queue.backlog.replace(message, told);
         if (delay == QueueCodec.BEHIND) {
             queue.backlog.requeueAtTail(told, queue.nextId - 1, ++queue.putBehind, now);
@@ -64,8 +66,11 @@ final class DeliveryFailureHandler {
      * are counted instead.
      */
     private static int lostInARow(long message, long delay) {
-        int told = DeliveryHistory.inARow(QueueMessageBlock.historyAt(message), DeliveryHistoryEvent.SUBSCRIPTION_ENDED);
-        return delay == QueueCodec.LOST && told == DeliveryHistory.EVENTS_MAX ? QueueMessageBlock.deliveriesTotal(message) : told;
+        int told =
+                DeliveryHistory.inARow(QueueMessageBlock.historyAt(message), DeliveryHistoryEvent.SUBSCRIPTION_ENDED);
+        return delay == QueueCodec.LOST && told == DeliveryHistory.EVENTS_MAX
+                ? QueueMessageBlock.deliveriesTotal(message)
+                : told;
     }
 
     private static long waitMillis(Queue queue, long message, DeliveryFailureKind end, int lostInARow) {
@@ -85,7 +90,13 @@ final class DeliveryFailureHandler {
 
     /** Makes a message a dead letter; if it was LEASED, the lease ends. */
     static void deadLetter(
-            Queue queue, long message, DeathReason reason, DeliveryHistoryEvent event, long error, int errorLength, long now) {
+            Queue queue,
+            long message,
+            DeathReason reason,
+            DeliveryHistoryEvent event,
+            long error,
+            int errorLength,
+            long now) {
         if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY)) {
             queue.redrives.diedAgain(DeliveryHistory.job(QueueMessageBlock.historyAt(message)));
         }
@@ -97,7 +108,8 @@ final class DeliveryFailureHandler {
             queue.onMessageRemoved(message);
             return;
         }
-        long letter = MessageBlockFactory.withEvent(queue.memory, message, event, error, errorLength, reason.code(), now);
+        long letter =
+                MessageBlockFactory.withEvent(queue.memory, message, event, error, errorLength, reason.code(), now);
         queue.memory.messages.free(message);
         queue.letters.add(letter, queue.nextLetter++);
         for (int i = 0; i < GIVEN_UP_PER_DEATH && queue.letters.size() > most; i++) {
@@ -125,7 +137,8 @@ final class DeliveryFailureHandler {
         queue.memory.messages.free(letter);
         DeliveryHistory.setJob(QueueMessageBlock.historyAt(message), job);
         QueueMessageBlock.forgetDeliveries(message);
-        if (QueueMessageBlock.ttlDeadline(message) <= now || (withoutTtl && QueueMessageBlock.has(message, QueueMessageBlock.HAS_TTL))) {
+        if (QueueMessageBlock.ttlDeadline(message) <= now
+                || (withoutTtl && QueueMessageBlock.has(message, QueueMessageBlock.HAS_TTL))) {
             // The user who redrives it wants it to be received, so it no longer expires.
             QueueMessageBlock.setTtlDeadline(message, Long.MAX_VALUE);
         }

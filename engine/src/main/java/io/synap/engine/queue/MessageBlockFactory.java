@@ -77,7 +77,13 @@ final class MessageBlockFactory {
      * @param reason why it becomes a dead letter; 0 if it does not
      */
     static long withEvent(
-            QueueMemory memory, long message, DeliveryHistoryEvent event, long error, int errorLength, int reason, long now) {
+            QueueMemory memory,
+            long message,
+            DeliveryHistoryEvent event,
+            long error,
+            int errorLength,
+            int reason,
+            long now) {
         boolean had = QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY);
         long old = QueueMessageBlock.historyAt(message);
         int oldBytes = had ? DeliveryHistory.bytes(old) : 0;

@@ -3,8 +3,8 @@ package io.synap.engine.queue;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.PagedIndex;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 
 /**
@@ -43,11 +43,13 @@ final class MessageImageCodec implements PagedIndex.BlockOwner {
     private void write(long message, ShardImageBuffer target) {
         boolean large = QueueMessageBlock.isLarge(message);
         int length = QueueMessageBlock.length(message) - (large ? 8 : 0);
-        long at = target.begin(QueueMessageBlock.id(message), OperationType.QUEUE_MESSAGE_IMAGE, 0, queue.length, 0, 0, 0);
+        long at = target.begin(
+                QueueMessageBlock.id(message), OperationType.QUEUE_MESSAGE_IMAGE, 0, queue.length, 0, 0, 0);
         RawMemory.copy(queue, 0, at, queue.length);
         long copy = at + queue.length;
         RawMemory.copy(message, copy, length);
-        if (QueueMessageBlock.state(message) == MessageState.READY && !QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
+        if (QueueMessageBlock.state(message) == MessageState.READY
+                && !QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
             // The links between messages are not a part of the state.
             QueueMessageBlock.set(copy, QueueMessageBlock.RETURNED, false);
             QueueMessageBlock.setFirst(copy, 0);
@@ -84,7 +86,8 @@ final class MessageImageCodec implements PagedIndex.BlockOwner {
         check(length >= QueueMessageBlock.HEADER_BYTES);
         check((RawMemory.getByte(source + 26) & 0xf) < MessageState.COUNT);
         check(QueueMessageBlock.priority(source) < ReadyMessages.PRIORITIES);
-        OperationBodyReader body = new OperationBodyReader().of(source + QueueMessageBlock.HEADER_BYTES, length - QueueMessageBlock.HEADER_BYTES);
+        OperationBodyReader body = new OperationBodyReader()
+                .of(source + QueueMessageBlock.HEADER_BYTES, length - QueueMessageBlock.HEADER_BYTES);
         if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_TTL)) {
             var _ = body.getLong();
         }

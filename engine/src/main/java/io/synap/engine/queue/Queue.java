@@ -1,8 +1,8 @@
 package io.synap.engine.queue;
 
 import io.synap.engine.family.ValueSink;
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.QueueOperation.Scope;

@@ -2,8 +2,8 @@ package io.synap.engine.queue;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.QueueCodec;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +59,8 @@ final class QueueAckExecutor {
             long message = readReceipt(queue);
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
-                DeliveryFailureHandler.deadLetter(queue, message, DeathReason.REJECTED, DeliveryHistoryEvent.REJECTED, text, length, now);
+                DeliveryFailureHandler.deadLetter(
+                        queue, message, DeathReason.REJECTED, DeliveryHistoryEvent.REJECTED, text, length, now);
             }
             report(outcome);
         }

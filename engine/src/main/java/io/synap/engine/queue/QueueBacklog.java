@@ -107,7 +107,9 @@ final class QueueBacklog implements QueueMemory.Remains {
     long oldestUnleased() {
         long oldest = ready.oldest();
         long other = oldestHeldBack();
-        return oldest == 0 || (other != 0 && QueueMessageBlock.id(other) < QueueMessageBlock.id(oldest)) ? other : oldest;
+        return oldest == 0 || (other != 0 && QueueMessageBlock.id(other) < QueueMessageBlock.id(oldest))
+                ? other
+                : oldest;
     }
 
     /** The oldest READY message, or else the oldest one that is not LEASED; 0 if there is none. */

@@ -43,7 +43,8 @@ final class QueueDigest {
         if (QueueMessageBlock.state(message) != MessageState.READY) {
             digest = KeyHash.mix(digest, QueueMessageBlock.first(message));
         } else if (QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
-            digest = KeyHash.mix(KeyHash.mix(digest, QueueMessageBlock.first(message)), QueueMessageBlock.second(message));
+            digest = KeyHash.mix(
+                    KeyHash.mix(digest, QueueMessageBlock.first(message)), QueueMessageBlock.second(message));
         }
         if (QueueMessageBlock.state(message) == MessageState.LEASED) {
             digest = mix(digest, queue.consumerOf(message));

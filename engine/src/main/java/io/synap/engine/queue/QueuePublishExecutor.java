@@ -2,8 +2,8 @@ package io.synap.engine.queue;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.QueueSetting;
 import org.jspecify.annotations.Nullable;
 
@@ -89,7 +89,8 @@ final class QueuePublishExecutor {
             if (oldest == 0) {
                 return;
             }
-            DeliveryFailureHandler.deadLetter(queue, oldest, DeathReason.MAX_LENGTH, DeliveryHistoryEvent.DROPPED, 0, 0, now);
+            DeliveryFailureHandler.deadLetter(
+                    queue, oldest, DeathReason.MAX_LENGTH, DeliveryHistoryEvent.DROPPED, 0, 0, now);
         }
     }
 

@@ -42,7 +42,8 @@ final class QueueReceiveExecutor {
             if (noAck) {
                 returned = consume(queue, most, now, sink);
             } else {
-                QueueConsumerTable.Consumer known = consumer != null ? consumer : queue.consumers.add(name, nameLength, queues);
+                QueueConsumerTable.Consumer known =
+                        consumer != null ? consumer : queue.consumers.add(name, nameLength, queues);
                 long lease = leaseMillis > 0 ? leaseMillis : queue.setting(QueueSetting.LEASE_MILLIS);
                 returned = lease(queue, known, most, lease, now, sink);
             }
@@ -53,7 +54,8 @@ final class QueueReceiveExecutor {
         outcome.number(returned);
     }
 
-    private int lease(Queue queue, QueueConsumerTable.Consumer consumer, int most, long leaseMillis, long now, ValueSink sink) {
+    private int lease(
+            Queue queue, QueueConsumerTable.Consumer consumer, int most, long leaseMillis, long now, ValueSink sink) {
         long prefetch = queue.setting(QueueSetting.PREFETCH);
         long room = prefetch == 0 ? most : Math.min(most, prefetch - consumer.inFlight());
         int returned = 0;

@@ -33,7 +33,8 @@ final class QueueRedriveRegistry {
             return null;
         }
         all.removeIf(each -> !beside || !each.isUnderWay());
-        DeadLetterRedrive redrive = DeadLetterRedrive.begin(++started, first & ~QueueCodec.REDRIVES_BESIDE, end, now, body);
+        DeadLetterRedrive redrive =
+                DeadLetterRedrive.begin(++started, first & ~QueueCodec.REDRIVES_BESIDE, end, now, body);
         all.add(redrive);
         return redrive;
     }

@@ -1,8 +1,8 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;

@@ -81,7 +81,9 @@ final class ReadyMessages {
             throw new IllegalStateException("a returned message is missing");
         }
         // Messages that were put behind the head follow it.
-        return head != 0 && major(priority, QueueMessageBlock.id(head)) <= found.major ? head : messages.get(found.payload);
+        return head != 0 && major(priority, QueueMessageBlock.id(head)) <= found.major
+                ? head
+                : messages.get(found.payload);
     }
 
     void add(long message) {
@@ -187,7 +189,9 @@ final class ReadyMessages {
 
     private static long major(long message) {
         boolean behind = QueueMessageBlock.has(message, QueueMessageBlock.BEHIND);
-        return major(QueueMessageBlock.priority(message), behind ? QueueMessageBlock.first(message) : QueueMessageBlock.id(message));
+        return major(
+                QueueMessageBlock.priority(message),
+                behind ? QueueMessageBlock.first(message) : QueueMessageBlock.id(message));
     }
 
     /** 0 for a message that was not put behind others. */

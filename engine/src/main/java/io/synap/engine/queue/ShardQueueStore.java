@@ -9,8 +9,8 @@ import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation.Mode;
@@ -325,7 +325,9 @@ public final class ShardQueueStore implements DataTypeStore {
             case OperationType.QUEUE_IMAGE -> {
                 check(queue.number == 0, "a queue occurs twice");
                 QueueImageCodec.restore(queue, item);
-                check(queue.number > 0 && queue.number <= QueueMessageBlock.QUEUE_NUMBER_MAX, "a queue has no valid number");
+                check(
+                        queue.number > 0 && queue.number <= QueueMessageBlock.QUEUE_NUMBER_MAX,
+                        "a queue has no valid number");
             }
             case OperationType.QUEUE_MESSAGE_IMAGE -> {
                 long message = MessageImageCodec.restore(memory, item);

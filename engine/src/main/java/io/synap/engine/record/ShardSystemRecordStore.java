@@ -8,8 +8,8 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.NameTable;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.RecordOperation;
 import io.synap.protocol.state.DigestSample;
@@ -56,7 +56,8 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     /** Executes an operation. The sink receives nothing. */
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
-        StoredSystemRecord present = records.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        StoredSystemRecord present =
+                records.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         long version = present == null ? 0 : present.version();
         long expected = EncodedOperation.argument(operation);
         if (expected != RecordOperation.ANY_VERSION && expected != version) {

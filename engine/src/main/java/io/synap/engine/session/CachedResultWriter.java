@@ -3,8 +3,8 @@ package io.synap.engine.session;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.memory.Varint;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.SessionLimits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,8 @@ final class CachedResultWriter {
     void collect(OperationOutcome outcome, RecordingValueSink values) {
         length = 0;
         returned = values.kind();
-        if (returned == CachedOperationResult.FORGOTTEN || (outcome.count() == 0 && returned == CachedOperationResult.NOTHING)) {
+        if (returned == CachedOperationResult.FORGOTTEN
+                || (outcome.count() == 0 && returned == CachedOperationResult.NOTHING)) {
             return;
         }
         buffer.shrinkTo(KEPT_BYTES_MAX);

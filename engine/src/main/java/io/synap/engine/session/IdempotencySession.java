@@ -1,7 +1,7 @@
 package io.synap.engine.session;
 
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
@@ -58,7 +58,8 @@ final class IdempotencySession extends CopyOnWriteUnit {
         while (body.hasMore()) {
             long result = body.position();
             int length = body.getInt();
-            if (length < CachedOperationResult.HEAD_BYTES || length > CachedOperationResult.HEAD_BYTES + SessionLimits.RESULT_BYTES_MAX) {
+            if (length < CachedOperationResult.HEAD_BYTES
+                    || length > CachedOperationResult.HEAD_BYTES + SessionLimits.RESULT_BYTES_MAX) {
                 throw new IllegalStateException("a session of an image has a result of " + length + " bytes");
             }
             body.skip(length - 4);
@@ -78,7 +79,8 @@ final class IdempotencySession extends CopyOnWriteUnit {
 
     /** The cached result of an operation; 0 if there is none. */
     long find(long number, int part) {
-        return results.find(result -> CachedOperationResult.number(result) == number && CachedOperationResult.part(result) == part);
+        return results.find(
+                result -> CachedOperationResult.number(result) == number && CachedOperationResult.part(result) == part);
     }
 
     /** Prepares for an operation: removes results that the client has received, and those outside the window. */

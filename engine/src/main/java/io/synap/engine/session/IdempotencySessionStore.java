@@ -8,8 +8,8 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.SessionId;
 import io.synap.protocol.operation.SessionLimits;
 import io.synap.protocol.operation.SessionPrefix;
@@ -116,7 +116,9 @@ public final class IdempotencySessionStore implements DataTypeStore {
             // limit.
             return session.results.bytes() <= bytesMax ? RequestStatus.NEW : RequestStatus.PASSED;
         }
-        return CachedOperationResult.type(found) == EncodedOperation.type(operation) ? RequestStatus.DONE : RequestStatus.ANOTHER;
+        return CachedOperationResult.type(found) == EncodedOperation.type(operation)
+                ? RequestStatus.DONE
+                : RequestStatus.ANOTHER;
     }
 
     /** Answers or refuses a repeated operation; false if the operation must be executed. It changes nothing. */

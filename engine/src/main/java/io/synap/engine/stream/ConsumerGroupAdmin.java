@@ -4,9 +4,9 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /** Executes operations that create and change groups and their consumers. Confined to its shard's lock. */
@@ -34,7 +34,13 @@ final class ConsumerGroupAdmin {
     }
 
     void create(
-            long operation, @Nullable StreamRoom present, long name, int length, long sequence, long now, OperationOutcome outcome) {
+            long operation,
+            @Nullable StreamRoom present,
+            long name,
+            int length,
+            long sequence,
+            long now,
+            OperationOutcome outcome) {
         Creation wanted = Creation.read(body);
         ErrorCode error = refuse(present, name, length, wanted);
         if (error != null) {
@@ -53,7 +59,9 @@ final class ConsumerGroupAdmin {
 
     /** How many bytes creating a group would add, without its room; 0 if it would be refused. */
     long growth(@Nullable StreamRoom room, long name, int length) {
-        return refuse(room, name, length, Creation.read(body)) == null ? SharedConsumerGroup.OVERHEAD_BYTES + (long) length : 0;
+        return refuse(room, name, length, Creation.read(body)) == null
+                ? SharedConsumerGroup.OVERHEAD_BYTES + (long) length
+                : 0;
     }
 
     private static @Nullable ErrorCode refuse(@Nullable StreamRoom room, long name, int length, Creation wanted) {

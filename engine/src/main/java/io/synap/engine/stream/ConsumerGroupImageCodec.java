@@ -6,9 +6,9 @@ import io.synap.engine.index.PagedIndex;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
 
 /**
  * Writes groups to images and reads them. Stateless.
@@ -37,7 +37,8 @@ final class ConsumerGroupImageCodec {
     }
 
     static void write(SharedConsumerGroup group, ShardImageBuffer target) {
-        ShardImageItemWriter body = begin(target, OperationType.SHARED_IMAGE, group).putBytes(group.name());
+        ShardImageItemWriter body =
+                begin(target, OperationType.SHARED_IMAGE, group).putBytes(group.name());
         putConfig(body, group.config);
         body.putLongs(group.cursor, group.lastMillis, group.lastNumber, group.entriesRead, group.deliveryCounter)
                 .putInt(group.lastConsumer)
@@ -93,7 +94,8 @@ final class ConsumerGroupImageCodec {
         PendingEntry.setReason(block, item.getByte());
         long failures = item.bytes();
         int length = item.bytesLength();
-        if (length > DeliveryFailureHistory.BYTES_MAX || (length > 0 && length != DeliveryFailureHistory.bytes(failures))) {
+        if (length > DeliveryFailureHistory.BYTES_MAX
+                || (length > 0 && length != DeliveryFailureHistory.bytes(failures))) {
             throw new IllegalStateException("the failures of a pending event are malformed");
         }
         if (length > 0) {

@@ -9,12 +9,12 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
-import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
 import io.synap.protocol.state.DigestSample;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -247,7 +247,8 @@ final class ConsumerGroupStore {
      * @return null if there are too many consumers; then the outcome contains the error
      */
     @Nullable
-    GroupConsumer consumer(SharedConsumerGroup group, long name, int length, int consumersMax, long now, OperationOutcome outcome) {
+    GroupConsumer consumer(
+            SharedConsumerGroup group, long name, int length, int consumersMax, long now, OperationOutcome outcome) {
         GroupConsumer consumer = group.consumer(name, length);
         if (consumer == null) {
             if (group.consumerCount() >= consumersMax) {

@@ -75,7 +75,8 @@ public final class DeliveryFailureHistory {
     /**
      * A new block with one more attempt; the old one is freed unless it is 0. Without a new error the last one is kept.
      */
-    static long with(SlabAllocator slab, long before, long endedAt, int consumer, int cause, long error, int errorLength) {
+    static long with(
+            SlabAllocator slab, long before, long endedAt, int consumer, int cause, long error, int errorLength) {
         int kept = Math.min(attempts(before), ATTEMPTS_MAX - 1);
         int dropped = attempts(before) - kept;
         boolean fresh = errorLength > 0;

@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
@@ -229,7 +229,8 @@ final class EventChunk extends CopyOnWriteUnit {
         living += length;
         bytes += StoredStreamEvent.bytes(event);
         large |= StoredStreamEvent.isLarge(event);
-        entangled |= StoredStreamEvent.has(event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
+        entangled |= StoredStreamEvent.has(
+                event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
     }
 
     /** No more events are added: frees unused space if there is much of it. */
@@ -282,8 +283,8 @@ final class EventChunk extends CopyOnWriteUnit {
         RawMemory.putLong(block + 16, millis);
         long at = block + HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long event =
-                    before + RawMemory.getUnsignedShort(before + capacityBefore - (long) (directory + i + 1) * SLOT_BYTES);
+            long event = before
+                    + RawMemory.getUnsignedShort(before + capacityBefore - (long) (directory + i + 1) * SLOT_BYTES);
             int length = StoredStreamEvent.length(event);
             RawMemory.copy(event, at, length);
             StoredStreamEvent.moved(at, block);
@@ -357,7 +358,9 @@ final class EventChunk extends CopyOnWriteUnit {
     private long restoreEvent(SlabAllocator slab, LargeValueAllocator larges, long from, long itemEnd) {
         check(itemEnd - from >= StoredStreamEvent.HEADER_BYTES);
         int length = StoredStreamEvent.length(from);
-        check(length >= StoredStreamEvent.headLength(StoredStreamEvent.flags(from)) && length <= itemEnd - from && !large);
+        check(length >= StoredStreamEvent.headLength(StoredStreamEvent.flags(from))
+                && length <= itemEnd - from
+                && !large);
         long offset = baseOffset + RawMemory.getUnsignedShort(from + 4);
         check(offset - baseOffset < EVENTS_MAX && (count() == 0 || offset > StoredStreamEvent.offset(lastEvent())));
         long millis = baseMillis(block) + (RawMemory.getInt(from + 8) & 0xffff_ffffL);

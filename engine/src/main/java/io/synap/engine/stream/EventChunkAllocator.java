@@ -35,7 +35,11 @@ final class EventChunkAllocator implements SlabAllocator.BlockOwner {
     private long retiredLarges;
     private SlabAllocator slab;
 
-    EventChunkAllocator(PagePool pool, CopyOnWriteUnitRegistry units, HandleTable<EventChunk> chunks, EventCorrelationIndex causes) {
+    EventChunkAllocator(
+            PagePool pool,
+            CopyOnWriteUnitRegistry units,
+            HandleTable<EventChunk> chunks,
+            EventCorrelationIndex causes) {
         this.units = units;
         this.chunks = chunks;
         this.causes = causes;

@@ -2,8 +2,8 @@ package io.synap.engine.stream;
 
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EventFields;
 import org.jspecify.annotations.Nullable;
 

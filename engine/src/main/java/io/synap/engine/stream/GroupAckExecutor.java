@@ -5,10 +5,10 @@ import io.synap.engine.family.ValueSink;
 import io.synap.engine.retry.DeliveryFailureKind;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +78,14 @@ final class GroupAckExecutor {
             returned(group, block);
             rooms.ready(group.room);
         } else {
-            fail(group, block, now, rejects ? DeliveryFailureHistory.REJECTED : DeliveryFailureHistory.NACKED, error, errorLength, retry);
+            fail(
+                    group,
+                    block,
+                    now,
+                    rejects ? DeliveryFailureHistory.REJECTED : DeliveryFailureHistory.NACKED,
+                    error,
+                    errorLength,
+                    retry);
         }
     }
 
@@ -147,7 +154,8 @@ final class GroupAckExecutor {
         }
     }
 
-    private void fail(SharedConsumerGroup group, long block, long now, int cause, long error, int errorLength, Retry retry) {
+    private void fail(
+            SharedConsumerGroup group, long block, long now, int cause, long error, int errorLength, Retry retry) {
         GroupConsumer holder = group.holder(block);
         group.ledger.failed(block, now, holder == null ? 0 : holder.number, cause, error, errorLength);
         if (retry instanceof Retry.Never) {

@@ -3,8 +3,8 @@ package io.synap.engine.stream;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.protocol.memory.NativeBuffer;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.operation.OperationBodyReader;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,9 +4,9 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.SharedGroupOperationCodec;
 import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
 import io.synap.protocol.operation.SharedGroupOperation.Selection;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
 
 /** Makes a group's dead letters available again, or removes them. Confined to its shard's lock. */
 final class GroupDeadLetters {
@@ -54,7 +54,12 @@ final class GroupDeadLetters {
     }
 
     private static boolean begin(
-            SharedConsumerGroup group, Selection.Matching what, long itemsMax, int perSecond, long now, OperationOutcome outcome) {
+            SharedConsumerGroup group,
+            Selection.Matching what,
+            long itemsMax,
+            int perSecond,
+            long now,
+            OperationOutcome outcome) {
         RedriveJob last = group.redrive;
         if (last != null && last.isActive()) {
             outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
@@ -151,7 +156,12 @@ final class GroupDeadLetters {
     }
 
     /** The outcome's only item is the offset to continue from, -1 at the end. */
-    private static boolean purge(SharedConsumerGroup group, Selection.Matching what, long fromOffset, int itemsMax, OperationOutcome outcome) {
+    private static boolean purge(
+            SharedConsumerGroup group,
+            Selection.Matching what,
+            long fromOffset,
+            int itemsMax,
+            OperationOutcome outcome) {
         byte[] error = what.error().toArray();
         long done = 0;
         long offset = group.ledger.dead.ceiling(fromOffset);

@@ -44,7 +44,8 @@ final class GroupEntriesReadCalculator {
             return UNKNOWN;
         }
         long first = room.firstEvent();
-        if (hasRemovedNone(room) || StoredStreamEvent.compareId(first, room.removedIdMillis(), room.removedIdNumber()) > 0) {
+        if (hasRemovedNone(room)
+                || StoredStreamEvent.compareId(first, room.removedIdMillis(), room.removedIdNumber()) > 0) {
             int toFirst = -StoredStreamEvent.compareId(first, millis, number);
             if (toFirst < 0) {
                 return added - room.length();

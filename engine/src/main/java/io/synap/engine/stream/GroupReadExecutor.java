@@ -4,8 +4,8 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeBuffer;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.operation.OperationBodyReader;
 
 /** Delivers a group's events to its consumers. Confined to its shard's lock. */
 final class GroupReadExecutor {
@@ -76,7 +76,8 @@ final class GroupReadExecutor {
         return group.pendingCount() >= group.config.pendingMax();
     }
 
-    private void redeliver(SharedConsumerGroup group, GroupConsumer consumer, boolean noAck, long leaseEnd, long now, ValueSink sink) {
+    private void redeliver(
+            SharedConsumerGroup group, GroupConsumer consumer, boolean noAck, long leaseEnd, long now, ValueSink sink) {
         long offset = group.ledger.nextOf(PendingEntriesList.NO_OWNER, 0);
         while (offset >= 0 && hasCapacity()) {
             long block = group.pending(offset);
@@ -114,7 +115,8 @@ final class GroupReadExecutor {
         return deliveries == Integer.MAX_VALUE ? deliveries : deliveries + 1;
     }
 
-    private void deliverNew(SharedConsumerGroup group, GroupConsumer consumer, boolean noAck, long leaseEnd, long now, ValueSink sink) {
+    private void deliverNew(
+            SharedConsumerGroup group, GroupConsumer consumer, boolean noAck, long leaseEnd, long now, ValueSink sink) {
         StreamRoom room = group.room;
         while (hasCapacity() && (noAck || !isFull(group))) {
             long offset = nextNew(group);
@@ -126,7 +128,8 @@ final class GroupReadExecutor {
             group.cursor = offset + 1;
             group.lastMillis = StoredStreamEvent.idMillis(event);
             group.lastNumber = StoredStreamEvent.idNumber(event);
-            group.entriesRead = GroupEntriesReadCalculator.after(room, group.entriesRead, group.lastMillis, group.lastNumber);
+            group.entriesRead =
+                    GroupEntriesReadCalculator.after(room, group.entriesRead, group.lastMillis, group.lastNumber);
             group.counts.delivered++;
             if (noAck) {
                 group.counts.acked++;
@@ -179,7 +182,8 @@ final class GroupReadExecutor {
                 consumer.activeMillis = now;
                 changes = true;
             }
-            GroupEventDelivery.write(scratch.address(), event == 0 ? GroupEventDelivery.GONE : GroupEventDelivery.EVENT, event, block);
+            GroupEventDelivery.write(
+                    scratch.address(), event == 0 ? GroupEventDelivery.GONE : GroupEventDelivery.EVENT, event, block);
             sink.value(scratch.address());
             offset = group.ledger.nextOf(consumer.slot, offset + 1);
         }

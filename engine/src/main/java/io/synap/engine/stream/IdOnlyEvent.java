@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * An event without fields, of which only offset and id are known, for code that expects an {@link StoredStreamEvent}. Confined to

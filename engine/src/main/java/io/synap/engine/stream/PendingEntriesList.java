@@ -39,7 +39,8 @@ final class PendingEntriesList {
     PendingEntriesList(SharedConsumerGroup group, ConsumerGroupMemory memory, CopyOnWriteUnitRegistry units) {
         this.group = group;
         this.memory = memory;
-        this.pending = new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, false), PAGE_SLOTS);
+        this.pending =
+                new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, false), PAGE_SLOTS);
         this.dead = new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, true), PAGE_SLOTS);
         this.owned = new OrderedIndex(memory.indexes);
         this.timers = new OrderedIndex(memory.indexes);
@@ -107,7 +108,8 @@ final class PendingEntriesList {
             removeDead(buried);
         }
         long block = memory.blocks.allocate(PendingEntry.BYTES);
-        PendingEntry.create(block, group.number, offset, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
+        PendingEntry.create(
+                block, group.number, offset, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
         put(pending, offset, block);
         used(PendingEntry.BYTES);
         return block;
@@ -325,8 +327,8 @@ final class PendingEntriesList {
     /** The size of its items in the indexes of consumers and deadlines. */
     private static long listedBytes(long block) {
         int state = PendingEntry.state(block);
-        int items =
-                (state == PendingEntry.HELD || state == PendingEntry.AVAILABLE ? 1 : 0) + (PendingEntry.deadline(block) == 0 ? 0 : 1);
+        int items = (state == PendingEntry.HELD || state == PendingEntry.AVAILABLE ? 1 : 0)
+                + (PendingEntry.deadline(block) == 0 ? 0 : 1);
         return (long) INDEX_ITEM_BYTES * items;
     }
 

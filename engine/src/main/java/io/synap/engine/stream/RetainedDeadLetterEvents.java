@@ -47,7 +47,8 @@ final class RetainedDeadLetterEvents {
     /** Copies an event that the room is about to remove. The calls must be in the order of offsets. */
     void keep(long event) {
         // Indexes refer to the room's event, not to the copy.
-        int flags = StoredStreamEvent.flags(event) & (StoredStreamEvent.LARGE | StoredStreamEvent.WIDE_NUMBER | StoredStreamEvent.OWN_TIME);
+        int flags = StoredStreamEvent.flags(event)
+                & (StoredStreamEvent.LARGE | StoredStreamEvent.WIDE_NUMBER | StoredStreamEvent.OWN_TIME);
         boolean large = StoredStreamEvent.isLarge(event);
         int head = StoredStreamEvent.headLength(flags);
         int length = head + (large ? 8 : StoredStreamEvent.fieldsLength(event));

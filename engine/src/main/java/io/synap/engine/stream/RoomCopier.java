@@ -31,8 +31,10 @@ public final class RoomCopier {
 
     /** The logical size of a room with its events and groups, without the indexes of its events. */
     public static long bytes(StreamRoom room) {
-        long bytes =
-                StreamRoom.OVERHEAD_BYTES + room.name().length + room.bytes + (long) EventChunk.OVERHEAD_BYTES * room.chunkCount();
+        long bytes = StreamRoom.OVERHEAD_BYTES
+                + room.name().length
+                + room.bytes
+                + (long) EventChunk.OVERHEAD_BYTES * room.chunkCount();
         RoomGroups shared = room.groups;
         if (shared != null) {
             for (SharedConsumerGroup group : shared.all()) {

@@ -60,7 +60,8 @@ final class RoomDigest {
         digest = KeyHash.mix(digest, StoredStreamEvent.idMillis(event));
         digest = KeyHash.mix(digest, StoredStreamEvent.idNumber(event));
         digest = KeyHash.mix(digest, StoredStreamEvent.time(event));
-        digest = KeyHash.mix(digest, StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.place(event) : 0);
+        digest = KeyHash.mix(
+                digest, StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.place(event) : 0);
         cursor.of(event);
         while (cursor.next()) {
             digest = KeyHash.mix(digest, cursor.nameHash(0));

@@ -6,10 +6,10 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +36,11 @@ final class RoomOperationExecutor {
     /** How many of the events that were checked last may replace others. */
     private int replacing;
 
-    RoomOperationExecutor(ShardStreamStore space, EventChunkAllocator chunks, RoomRetentionEnforcer retention, EventCorrelationIndex causes) {
+    RoomOperationExecutor(
+            ShardStreamStore space,
+            EventChunkAllocator chunks,
+            RoomRetentionEnforcer retention,
+            EventCorrelationIndex causes) {
         this.space = space;
         this.chunks = chunks;
         this.units = chunks.units;
@@ -295,7 +299,8 @@ final class RoomOperationExecutor {
     }
 
     private int flagsOf(long fields, int length, long now) {
-        int flags = (nextId.number >>> 32 == 0 ? 0 : StoredStreamEvent.WIDE_NUMBER) | (nextId.millis == now ? 0 : StoredStreamEvent.OWN_TIME);
+        int flags = (nextId.number >>> 32 == 0 ? 0 : StoredStreamEvent.WIDE_NUMBER)
+                | (nextId.millis == now ? 0 : StoredStreamEvent.OWN_TIME);
         cursor.of(fields, length);
         while (cursor.next()) {
             flags |= switch (cursor.code()) {

@@ -1,8 +1,8 @@
 package io.synap.engine.stream;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,12 @@ final class RoomRestore {
     private final EventCorrelationIndex causes;
     private final OperationBodyReader items = new OperationBodyReader();
 
-    RoomRestore(ShardStreamStore space, EventChunkAllocator chunks, ConsumerGroupStore groups, RoomRetentionEnforcer retention, EventCorrelationIndex causes) {
+    RoomRestore(
+            ShardStreamStore space,
+            EventChunkAllocator chunks,
+            ConsumerGroupStore groups,
+            RoomRetentionEnforcer retention,
+            EventCorrelationIndex causes) {
         this.space = space;
         this.chunks = chunks;
         this.groups = groups;
@@ -120,7 +125,9 @@ final class RoomRestore {
                 chunk.causes += causes.add(chunk, event);
             }
             CompactionKeyIndex keys = room.keys;
-            if (keys != null && StoredStreamEvent.has(event, StoredStreamEvent.KEYED) && StoredStreamEvent.offset(event) >= room.compactedFrom) {
+            if (keys != null
+                    && StoredStreamEvent.has(event, StoredStreamEvent.KEYED)
+                    && StoredStreamEvent.offset(event) >= room.compactedFrom) {
                 keys.add(event);
                 chunk.keyed++;
             }

@@ -1,8 +1,8 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.retry.RedriveJob;
@@ -66,7 +66,14 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     /** The deadline in the shard's schedule; Long.MAX_VALUE if the group is not in it. */
     long scheduled = Long.MAX_VALUE;
 
-    SharedConsumerGroup(StreamRoom room, byte[] name, int number, Config config, ConsumerGroupMemory memory, CopyOnWriteUnitRegistry units, long hashSeed) {
+    SharedConsumerGroup(
+            StreamRoom room,
+            byte[] name,
+            int number,
+            Config config,
+            ConsumerGroupMemory memory,
+            CopyOnWriteUnitRegistry units,
+            long hashSeed) {
         this.room = room;
         this.name = name;
         this.number = number;

@@ -1,9 +1,9 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.ValueSink;
+import io.synap.engine.image.MultiVersionValue;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
-import io.synap.engine.image.MultiVersionValue;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.operation.EpochSequenceNumbers;
@@ -402,7 +402,9 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     }
 
     private static long readBytes(long event) {
-        return StoredStreamEvent.isLarge(event) ? LargeValueAllocator.length(StoredStreamEvent.pieces(event)) : StoredStreamEvent.length(event);
+        return StoredStreamEvent.isLarge(event)
+                ? LargeValueAllocator.length(StoredStreamEvent.pieces(event))
+                : StoredStreamEvent.length(event);
     }
 
     private long lastOffsetBefore(int chunk) {

@@ -5,8 +5,9 @@ import java.util.Comparator;
 /** A member of a group, with its session. Confined to its shard's lock. */
 final class ConsumerGroupMember {
     /** Orders members by the end of their sessions. */
-    static final Comparator<ConsumerGroupMember> BY_DEADLINE =
-            Comparator.comparingLong((ConsumerGroupMember member) -> member.deadline).thenComparingLong(member -> member.number);
+    static final Comparator<ConsumerGroupMember> BY_DEADLINE = Comparator.comparingLong(
+                    (ConsumerGroupMember member) -> member.deadline)
+            .thenComparingLong(member -> member.number);
 
     final ExclusiveConsumerGroup group;
     final byte[] id;
@@ -24,7 +25,8 @@ final class ConsumerGroupMember {
     /** Its index among the group's members, which is set whenever partitions are assigned. */
     int index;
 
-    ConsumerGroupMember(ExclusiveConsumerGroup group, byte[] id, long sessionTimeoutMillis, long number, long deadline) {
+    ConsumerGroupMember(
+            ExclusiveConsumerGroup group, byte[] id, long sessionTimeoutMillis, long number, long deadline) {
         this.group = group;
         this.id = id;
         this.sessionTimeoutMillis = sessionTimeoutMillis;

@@ -1,16 +1,16 @@
 package io.synap.engine.topic;
 
 import io.synap.engine.assignment.PartitionAssignor;
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.TopicOperation.CreateGroup;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
@@ -394,7 +394,8 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         int partitions = body.getInt();
         check(partitions > 0 && partitions <= TopicPartitioner.COUNT_MAX, "it has " + partitions + " partitions");
         Strategy strategy = Strategy.of(body.getByte());
-        ExclusiveConsumerGroup group = new ExclusiveConsumerGroup(name, source, sourceName, partitions, strategy, body.getLong(), body.getLong());
+        ExclusiveConsumerGroup group = new ExclusiveConsumerGroup(
+                name, source, sourceName, partitions, strategy, body.getLong(), body.getLong());
         group.generation = body.getLong();
         group.assignedMillis = body.getLong();
         int count = body.getInt();
@@ -421,7 +422,9 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         sorted.forEach(member -> member.releases = body.getByte() != 0);
         for (int partition = 0; partition < holders.length; partition++) {
             int holder = body.getInt();
-            check(holder >= PartitionAssignor.NO_OWNER && holder < sorted.size(), "the holder of a partition is not a member");
+            check(
+                    holder >= PartitionAssignor.NO_OWNER && holder < sorted.size(),
+                    "the holder of a partition is not a member");
             holders[partition] = holder == PartitionAssignor.NO_OWNER ? null : sorted.get(holder);
         }
     }

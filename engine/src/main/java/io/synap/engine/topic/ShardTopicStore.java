@@ -9,9 +9,9 @@ import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.TopicCodec;
 import io.synap.protocol.operation.TopicOperation;
@@ -307,7 +307,8 @@ public final class ShardTopicStore implements DataTypeStore {
             return ErrorCode.MEMBER_NOT_FOUND;
         }
         boolean releases = join.generation() >= 0;
-        ConsumerGroupMember added = group.add(join.member().toArray(), join.sessionTimeoutMillis(), sequence, now, releases);
+        ConsumerGroupMember added =
+                group.add(join.member().toArray(), join.sessionTimeoutMillis(), sequence, now, releases);
         if (present != null) {
             sessions.remove(present);
             group.replace(present, added);

@@ -1,11 +1,11 @@
 package io.synap.engine.topic;
 
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.memory.KeyHash;
-import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 
 /** The description of a topic, which never changes. Confined to its shard's lock. */

@@ -51,8 +51,10 @@ final class PartitionAssignorTest {
         SplittableRandom random = RandomTestSeed.random("stickyLeavesABalancedAssignmentAsItIs");
         for (int round = 0; round < 2_000; round++) {
             int members = random.nextInt(1, 12);
-            int[] after = PartitionAssignor.assign(Strategy.STICKY, members, random(random, random.nextInt(1, 40), members));
-            assertThat(PartitionAssignor.assign(Strategy.STICKY, members, after)).isEqualTo(after);
+            int[] after =
+                    PartitionAssignor.assign(Strategy.STICKY, members, random(random, random.nextInt(1, 40), members));
+            assertThat(PartitionAssignor.assign(Strategy.STICKY, members, after))
+                    .isEqualTo(after);
         }
     }
 

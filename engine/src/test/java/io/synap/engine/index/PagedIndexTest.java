@@ -3,8 +3,8 @@ package io.synap.engine.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
-import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.operation.OperationType;

@@ -1,8 +1,8 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
@@ -258,8 +258,14 @@ final class QueueEngineFixture implements AutoCloseable {
         List<String> history = new ArrayList<>();
         QueueMessageBlock.history(message, (event, _, delivery) -> history.add(event.text() + "@" + delivery));
         String error = new String(
-                RawMemory.toArray(QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message)), StandardCharsets.UTF_8);
-        return new Letter(QueueMessageBlock.id(message), QueueMessageBlock.deathReason(message), QueueMessageBlock.deaths(message), error, history);
+                RawMemory.toArray(QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message)),
+                StandardCharsets.UTF_8);
+        return new Letter(
+                QueueMessageBlock.id(message),
+                QueueMessageBlock.deathReason(message),
+                QueueMessageBlock.deaths(message),
+                error,
+                history);
     }
 
     void tidy() {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
 import io.synap.engine.memory.LargeValue;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueOperation.Scope;

@@ -69,8 +69,8 @@ final class QueueModelTest {
             assertThat(QueueMessageBlock.state(message)).as(context).isEqualTo(item.state);
             assertThat(QueueEngineFixture.received(message))
                     .as(context)
-                    .isEqualTo(
-                            new QueueEngineFixture.Received(item.id, item.delivery, item.count, item.priority, item.payload()));
+                    .isEqualTo(new QueueEngineFixture.Received(
+                            item.id, item.delivery, item.count, item.priority, item.payload()));
             counts.merge(item.state, 1L, Long::sum);
             if (item.leased()) {
                 consumers.add(item.consumer);
@@ -103,7 +103,9 @@ final class QueueModelTest {
         long cursor = 0;
         do {
             cursor = queue.deadLetters(
-                    cursor, 4, letter -> letters.add(QueueMessageBlock.id(letter) + " " + QueueMessageBlock.deathReason(letter)));
+                    cursor,
+                    4,
+                    letter -> letters.add(QueueMessageBlock.id(letter) + " " + QueueMessageBlock.deathReason(letter)));
         } while (cursor != 0);
         return letters;
     }

@@ -57,7 +57,10 @@ final class QueueOverflowTest {
         store.publish("ready");
         for (long dropped = 2; dropped <= 4; dropped++) {
             store.publish("m");
-            assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).last().isEqualTo(dropped);
+            assertThat(store.letters())
+                    .extracting(QueueEngineFixture.Letter::id)
+                    .last()
+                    .isEqualTo(dropped);
         }
         assertThat(store.receiveIds("c", 5)).containsExactly(5L, 6L, 7L);
     }
@@ -99,7 +102,10 @@ final class QueueOverflowTest {
         publishAsBefore(QueueEngineFixture.message("x".repeat(500)));
         store.receive("c", 5);
         publishAsBefore(QueueEngineFixture.message("x".repeat(500)));
-        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).last().isEqualTo(5L);
+        assertThat(store.letters())
+                .extracting(QueueEngineFixture.Letter::id)
+                .last()
+                .isEqualTo(5L);
     }
 
     private void publishAsBefore(QueueOperation.Message message) {
@@ -109,7 +115,8 @@ final class QueueOverflowTest {
     }
 
     private @Nullable ErrorCode refused(String payload) {
-        return store.apply(new QueueOperation.Publish(QueueEngineFixture.name(), List.of(QueueEngineFixture.message(payload))))
+        return store.apply(new QueueOperation.Publish(
+                        QueueEngineFixture.name(), List.of(QueueEngineFixture.message(payload))))
                 .rejection();
     }
 }

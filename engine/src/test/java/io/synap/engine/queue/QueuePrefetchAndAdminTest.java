@@ -145,7 +145,8 @@ final class QueuePrefetchAndAdminTest {
     void aQueueThatIsCreatedAgainKeepsOnlyItsIds() {
         store.publish("m");
         QueueEngineFixture.Received former = store.receiveOne("c");
-        assertThat(store.apply(new QueueOperation.Delete(QueueEngineFixture.name())).number())
+        assertThat(store.apply(new QueueOperation.Delete(QueueEngineFixture.name()))
+                        .number())
                 .isEqualTo(1);
         assertThat(store.shard.queues().count()).isZero();
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
@@ -162,7 +163,8 @@ final class QueuePrefetchAndAdminTest {
         store.publish(new MessageBuilder("m").delay(100).build());
         store.reject(store.receiveOne("c").receipt(), "");
         store.receiveOne("c");
-        var removed = store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, List.of(1L, 2L, 3L, 4L, 5L)));
+        var removed =
+                store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, List.of(1L, 2L, 3L, 4L, 5L)));
         assertThat(removed.number()).isEqualTo(4);
         assertThat(removed.itemError(4)).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
         assertThat(store.queue().depth() + store.count(MessageState.DEAD)).isZero();

@@ -159,9 +159,11 @@ final class QueueRedriveTest {
         assertThat(store.queue().redrive()).isEqualTo(new RedriveStatus(true, true, 10, 5));
         store.now += 10_000;
         assertThat(store.advance()).isZero();
-        assertThat(store.apply(new QueueOperation.EndRedrive(QueueEngineFixture.name())).number())
+        assertThat(store.apply(new QueueOperation.EndRedrive(QueueEngineFixture.name()))
+                        .number())
                 .isEqualTo(1);
-        assertThat(store.apply(new QueueOperation.EndRedrive(QueueEngineFixture.name())).applied())
+        assertThat(store.apply(new QueueOperation.EndRedrive(QueueEngineFixture.name()))
+                        .applied())
                 .isFalse();
         assertThat(begin(0, "again", 0, 0, 0, 0))
                 .as("another one may be started")

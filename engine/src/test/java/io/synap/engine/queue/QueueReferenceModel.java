@@ -236,7 +236,8 @@ final class QueueReferenceModel {
             item.state = MessageState.LEASED;
             item.leaseEnd = now + lease;
             item.consumer = consumer;
-            received.add(new QueueEngineFixture.Received(item.id, item.delivery, item.count, item.priority, item.payload()));
+            received.add(
+                    new QueueEngineFixture.Received(item.id, item.delivery, item.count, item.priority, item.payload()));
             if (receive.noAck()) {
                 live.remove(item.id);
                 settleKeys(now);

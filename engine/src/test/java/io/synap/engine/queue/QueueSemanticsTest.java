@@ -133,7 +133,9 @@ final class QueueSemanticsTest {
                 .isNull();
         assertThat(store.nack(store.receiveOne("c").receipt(), 0, "second failure"))
                 .isNull();
-        assertThat(store.letters()).extracting(QueueEngineFixture.Letter::reason).containsExactly(DeathReason.MAX_DELIVERIES);
+        assertThat(store.letters())
+                .extracting(QueueEngineFixture.Letter::reason)
+                .containsExactly(DeathReason.MAX_DELIVERIES);
     }
 
     @Test
@@ -244,7 +246,8 @@ final class QueueSemanticsTest {
     @Test
     void extendingALeaseMovesItsEnd() {
         store.publish("m");
-        QueueEngineFixture.Received received = store.receive("c", 1, 1_000, false).getFirst();
+        QueueEngineFixture.Received received =
+                store.receive("c", 1, 1_000, false).getFirst();
         store.now += 900;
         assertThat(store.extend(received.receipt(), 1_000)).isNull();
         store.now += 999;
@@ -280,7 +283,8 @@ final class QueueSemanticsTest {
         for (int i = 1; i <= 11; i++) {
             store.nack(store.receiveOne("c").receipt(), 0, i == 3 ? "x".repeat(2_000) : i < 9 ? "e" + i : "");
         }
-        QueueEngineFixture.Letter letter = QueueEngineFixture.letter(store.queue().find(1));
+        QueueEngineFixture.Letter letter =
+                QueueEngineFixture.letter(store.queue().find(1));
         assertThat(letter.error()).isEqualTo("e8");
         assertThat(letter.history()).hasSize(8).startsWith("nacked@4").endsWith("nacked@11");
         assertThat(store.receiveOne("c").payload()).isEqualTo("m");
@@ -295,7 +299,8 @@ final class QueueSemanticsTest {
         store.publish("m");
         assertThat(store.reject(store.receiveOne("c").receipt(), "bad")).isNull();
         assertThat(store.letters())
-                .containsExactly(new QueueEngineFixture.Letter(1, DeathReason.REJECTED, 1, "bad", List.of("rejected@1")));
+                .containsExactly(
+                        new QueueEngineFixture.Letter(1, DeathReason.REJECTED, 1, "bad", List.of("rejected@1")));
         assertThat(store.queue().depth()).isZero();
     }
 
@@ -360,7 +365,8 @@ final class QueueSemanticsTest {
         assertThat(store.shard.sequence()).isEqualTo(sequence);
         assertThat(store.publish("c")).isEqualTo(3);
         assertThat(store.receiveIds("c", 1)).containsExactly(1L);
-        assertThat(store.apply(new QueueOperation.Publish(QueueEngineFixture.name(), List.of(QueueEngineFixture.message("d"))))
+        assertThat(store.apply(new QueueOperation.Publish(
+                                QueueEngineFixture.name(), List.of(QueueEngineFixture.message("d"))))
                         .rejection())
                 .as("leased messages count")
                 .isEqualTo(ErrorCode.QUEUE_FULL);
@@ -411,8 +417,8 @@ final class QueueSemanticsTest {
     @Test
     void duplicatesWithinABatchAreDetected() {
         var same = new MessageBuilder("a").dedup("d").build();
-        var result = store.apply(
-                new QueueOperation.Publish(QueueEngineFixture.name(), List.of(same, QueueEngineFixture.message("b"), same)));
+        var result = store.apply(new QueueOperation.Publish(
+                QueueEngineFixture.name(), List.of(same, QueueEngineFixture.message("b"), same)));
         assertThat(new long[] {result.itemNumber(0), result.itemNumber(1), result.itemNumber(2)})
                 .containsExactly(1, 2, -1);
     }
@@ -486,7 +492,10 @@ final class QueueSemanticsTest {
         assertThat(store.receive("c", 5)).as("2 is in flight").isEmpty();
         store.nack(new Receipt(2, 1), 0, "");
         assertThat(store.receive("c", 5))
-                .extracting(QueueEngineFixture.Received::id, QueueEngineFixture.Received::delivery, QueueEngineFixture.Received::count)
+                .extracting(
+                        QueueEngineFixture.Received::id,
+                        QueueEngineFixture.Received::delivery,
+                        QueueEngineFixture.Received::count)
                 .containsExactly(tuple(1L, 3, 1));
     }
 

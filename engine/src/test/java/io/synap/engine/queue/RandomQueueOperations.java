@@ -116,7 +116,8 @@ final class RandomQueueOperations {
                 changes.put(setting, value(setting));
             }
             Mode[] modes = Mode.values();
-            return new QueueOperation.Configure(QueueEngineFixture.name(), modes[random.nextInt(modes.length)], changes);
+            return new QueueOperation.Configure(
+                    QueueEngineFixture.name(), modes[random.nextInt(modes.length)], changes);
         }
         if (kind < 999) {
             Scope[] scopes = Scope.values();

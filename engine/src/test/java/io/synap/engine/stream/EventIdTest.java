@@ -195,7 +195,12 @@ final class EventIdTest {
         var last = RoomEngineFixture.id(id);
         var greatest = RoomEngineFixture.id(removed);
         var done = store.apply(new SetId(
-                RoomEngineFixture.name("r"), last.millis(), last.number(), entriesAdded, greatest.millis(), greatest.number()));
+                RoomEngineFixture.name("r"),
+                last.millis(),
+                last.number(),
+                entriesAdded,
+                greatest.millis(),
+                greatest.number()));
         return done.rejection() == null ? "OK" : done.rejection().name();
     }
 }

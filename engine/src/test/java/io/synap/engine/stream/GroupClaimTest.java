@@ -118,7 +118,18 @@ final class GroupClaimTest {
         assertThat(store.group().deadCount()).isEqualTo(1);
         List<Target.Id> ids = List.of(new Target.Id(1, 0));
         store.apply(new SharedGroupOperation.Claim(
-                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("b"), 0, -1, -1, true, false, 0, 0, 1, ids));
+                SharedGroupFixture.ROOM,
+                SharedGroupFixture.GROUP,
+                Bytes.utf8("b"),
+                0,
+                -1,
+                -1,
+                true,
+                false,
+                0,
+                0,
+                1,
+                ids));
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
         assertThat(store.outcome.applied()).isFalse();
         assertThat(store.group().deadCount()).isEqualTo(1);

@@ -46,7 +46,8 @@ final class GroupDeadLetterTest {
     }
 
     private void redrive(Selection selection, long itemsMax, int perSecond) {
-        store.apply(new SharedGroupOperation.Redrive(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, selection, itemsMax, perSecond));
+        store.apply(new SharedGroupOperation.Redrive(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, selection, itemsMax, perSecond));
     }
 
     private RedriveJob job() {
@@ -62,7 +63,9 @@ final class GroupDeadLetterTest {
         store.nack(all.get(3), NEVER, "first");
         store.nack(all.get(7), NEVER, "second");
         store.apply(new StreamOperation.Configure(
-                SharedGroupFixture.ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(1L, null, null, null)));
+                SharedGroupFixture.ROOM,
+                StreamOperation.Mode.UPDATE,
+                new StreamOperation.Settings(1L, null, null, null)));
         all.forEach(store::ack);
         assertThat(store.room().length()).isEqualTo(1);
         assertThat(store.room().event(3)).isZero();
@@ -94,7 +97,9 @@ final class GroupDeadLetterTest {
         store.create(new Config(0, 3, 0, 0, true, count, count));
         reject(count, "no");
         store.apply(new StreamOperation.Configure(
-                SharedGroupFixture.ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(1L, null, null, null)));
+                SharedGroupFixture.ROOM,
+                StreamOperation.Mode.UPDATE,
+                new StreamOperation.Settings(1L, null, null, null)));
         store.appendMany(1);
         assertThat(store.room().length()).isEqualTo(1);
         redrive(ALL, 0, 0);
@@ -147,7 +152,8 @@ final class GroupDeadLetterTest {
 
     private static String errorOf(long failures) {
         return new String(
-                RawMemory.toArray(DeliveryFailureHistory.error(failures), DeliveryFailureHistory.errorLength(failures)), StandardCharsets.UTF_8);
+                RawMemory.toArray(DeliveryFailureHistory.error(failures), DeliveryFailureHistory.errorLength(failures)),
+                StandardCharsets.UTF_8);
     }
 
     @Test
@@ -270,7 +276,8 @@ final class GroupDeadLetterTest {
         assertThat(store.group().availableCount())
                 .as("a job does not catch up after a pause")
                 .isBetween(40L, 42L);
-        store.apply(new SharedGroupOperation.ControlRedrive(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, RedriveAction.CANCEL));
+        store.apply(new SharedGroupOperation.ControlRedrive(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, RedriveAction.CANCEL));
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
         assertThat(job().isActive()).isFalse();
     }
@@ -295,7 +302,8 @@ final class GroupDeadLetterTest {
         long redriven = job().redriven();
         store.pass(60_000);
         assertThat(job().redriven()).isEqualTo(redriven);
-        store.apply(new SharedGroupOperation.ControlRedrive(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, RedriveAction.RESUME));
+        store.apply(new SharedGroupOperation.ControlRedrive(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, RedriveAction.RESUME));
         while (job().isActive()) {
             store.pass(1_000);
             while (!store.read("a", 9).isEmpty()) {
@@ -327,6 +335,7 @@ final class GroupDeadLetterTest {
     }
 
     private void purge(Selection selection, long from) {
-        store.apply(new SharedGroupOperation.Purge(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, selection, from, 4));
+        store.apply(
+                new SharedGroupOperation.Purge(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, selection, from, 4));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.RandomTestSeed;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
@@ -12,7 +13,6 @@ import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.protocol.operation.SharedGroupOperation.Selection;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
-import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.state.ShardImage;
@@ -44,7 +44,8 @@ final class GroupDeterminismTest {
                     long digest = store.shard.digest();
                     do {
                         run(store, random.nextInt(200));
-                    } while (image.next((address, length) -> bytes.writeBytes(RawMemory.toArray(address, (int) length))));
+                    } while (image.next(
+                            (address, length) -> bytes.writeBytes(RawMemory.toArray(address, (int) length))));
                     copy.restore(bytes.toByteArray(), image.sequence(), image.time());
                     assertThat(copy.shard.digest()).isEqualTo(digest);
                 }
@@ -133,7 +134,8 @@ final class GroupDeterminismTest {
             case 22, 23, 24 ->
                 new SharedGroupOperation.Nack(room, group, new Retry.Never(), Bytes.utf8("broken"), targets(store));
             case 25, 26 ->
-                new SharedGroupOperation.Nack(room, group, new Retry.After(random.nextInt(900)), Bytes.EMPTY, targets(store));
+                new SharedGroupOperation.Nack(
+                        room, group, new Retry.After(random.nextInt(900)), Bytes.EMPTY, targets(store));
             case 27 -> new SharedGroupOperation.Extend(room, group, 500, targets(store));
             case 28, 29 ->
                 new SharedGroupOperation.Redrive(
@@ -143,7 +145,8 @@ final class GroupDeterminismTest {
                         random.nextInt(3) * 10L,
                         random.nextInt(2) * 50);
             case 30 -> new SharedGroupOperation.ControlRedrive(room, group, RedriveAction.RESUME);
-            case 31 -> new SharedGroupOperation.Purge(room, group, new Selection.Matching(0, Bytes.utf8("bro"), 0, 0), 0, 3);
+            case 31 ->
+                new SharedGroupOperation.Purge(room, group, new Selection.Matching(0, Bytes.utf8("bro"), 0, 0), 0, 3);
             case 32 ->
                 new StreamOperation.TrimRoom(
                         room,

@@ -211,7 +211,8 @@ final class GroupLeaseTest {
         store.read("a", 1);
         List<String> ready = new ArrayList<>();
         store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + Bytes.of(name)));
-        store.apply(new SharedGroupOperation.Configure(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Config.plain(2)));
+        store.apply(
+                new SharedGroupOperation.Configure(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Config.plain(2)));
         assertThat(ready).containsExactly(DataTypeStore.Kind.ROOM + " room");
     }
 

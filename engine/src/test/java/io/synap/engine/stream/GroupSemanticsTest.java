@@ -98,7 +98,13 @@ final class GroupSemanticsTest {
     @Test
     void creatingMakesTheRoomOnlyIfAsked() {
         var create = new SharedGroupOperation.Create(
-                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, SharedGroupFixture.PLAIN, new Start.First(), -1, false, 1);
+                SharedGroupFixture.ROOM,
+                SharedGroupFixture.GROUP,
+                SharedGroupFixture.PLAIN,
+                new Start.First(),
+                -1,
+                false,
+                1);
         store.apply(create);
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.ROOM_NOT_FOUND);
         store.create(SharedGroupFixture.PLAIN);
@@ -132,7 +138,8 @@ final class GroupSemanticsTest {
         assertThat(store.group().consumerCount()).isEqualTo(10);
         store.read("c10", 1);
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
-        store.apply(new SharedGroupOperation.CreateConsumer(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("c1"), 10));
+        store.apply(new SharedGroupOperation.CreateConsumer(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("c1"), 10));
         assertThat(store.outcome.number()).isZero();
         assertThat(store.outcome.applied()).isFalse();
     }
@@ -220,7 +227,8 @@ final class GroupSemanticsTest {
     void aReadStopsAtItsSizeLimit() {
         store.appendMany(3);
         store.create(SharedGroupFixture.PLAIN);
-        store.apply(new SharedGroupOperation.Read(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("a"), 9, 1, false, 0, 10));
+        store.apply(new SharedGroupOperation.Read(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, Bytes.utf8("a"), 9, 1, false, 0, 10));
         assertThat(store.got()).isEqualTo("0");
     }
 
@@ -241,7 +249,8 @@ final class GroupSemanticsTest {
         store.read("a", 1);
         assertThat(store.group().entriesRead()).isEqualTo(5);
         assertThat(store.group().lag()).isZero();
-        store.apply(new SharedGroupOperation.SetPosition(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, new Start.AfterId(1, 0), 1));
+        store.apply(new SharedGroupOperation.SetPosition(
+                SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, new Start.AfterId(1, 0), 1));
         assertThat(store.group().entriesRead()).isEqualTo(1);
         assertThat(store.group().consumerLag()).isEqualTo(4);
         assertThat(store.group().lag()).isEqualTo(3);

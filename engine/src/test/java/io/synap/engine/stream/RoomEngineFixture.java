@@ -1,8 +1,8 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
@@ -158,7 +158,8 @@ final class RoomEngineFixture implements AutoCloseable {
 
     long remove(String room, String... eventIds) {
         return apply(new StreamOperation.Remove(
-                        name(room), Arrays.stream(eventIds).map(RoomEngineFixture::id).toList()))
+                        name(room),
+                        Arrays.stream(eventIds).map(RoomEngineFixture::id).toList()))
                 .number();
     }
 
@@ -208,7 +209,8 @@ final class RoomEngineFixture implements AutoCloseable {
     }
 
     static String idOf(long event) {
-        return Long.toUnsignedString(StoredStreamEvent.idMillis(event)) + "-" + Long.toUnsignedString(StoredStreamEvent.idNumber(event));
+        return Long.toUnsignedString(StoredStreamEvent.idMillis(event)) + "-"
+                + Long.toUnsignedString(StoredStreamEvent.idNumber(event));
     }
 
     static Seen seen(long event) {
@@ -226,7 +228,8 @@ final class RoomEngineFixture implements AutoCloseable {
             }
         }
         if (fields.size() != StoredStreamEvent.fieldCount(event)) {
-            throw new AssertionError("event counts " + StoredStreamEvent.fieldCount(event) + " fields of " + fields.size());
+            throw new AssertionError(
+                    "event counts " + StoredStreamEvent.fieldCount(event) + " fields of " + fields.size());
         }
         return new Seen(StoredStreamEvent.offset(event), idOf(event), StoredStreamEvent.time(event), fields);
     }

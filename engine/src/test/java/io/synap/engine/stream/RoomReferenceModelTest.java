@@ -49,7 +49,8 @@ final class RoomReferenceModelTest {
         Operation operation = history.next();
         store.now = history.now;
         model.appendedBytes = new ArrayList<>();
-        OperationOutcome outcome = store.apply(operation, event -> model.appendedBytes.add(StoredStreamEvent.bytes(event)));
+        OperationOutcome outcome =
+                store.apply(operation, event -> model.appendedBytes.add(StoredStreamEvent.bytes(event)));
         model.approximated = outcome.number();
         String context = i + ": " + operation.getClass().getSimpleName();
         if (isApproximate(operation)) {
@@ -119,7 +120,8 @@ final class RoomReferenceModelTest {
             assertThat(room.nextOffset()).isEqualTo(expected.nextOffset);
             assertThat(room.entriesAdded()).isEqualTo(expected.entriesAdded);
             assertThat(room.trimmedTo()).isEqualTo(expected.trimmedTo);
-            assertThat(RoomReferenceModel.id(room.lastIdMillis(), room.lastIdNumber())).isEqualTo(expected.lastId);
+            assertThat(RoomReferenceModel.id(room.lastIdMillis(), room.lastIdNumber()))
+                    .isEqualTo(expected.lastId);
             assertThat(RoomReferenceModel.id(room.removedIdMillis(), room.removedIdNumber()))
                     .isEqualTo(expected.removedId);
             assertThat(room.firstOffset())

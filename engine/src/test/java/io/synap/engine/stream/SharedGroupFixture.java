@@ -2,9 +2,9 @@ package io.synap.engine.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;
@@ -12,13 +12,13 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
-import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.SystemOperation;
@@ -105,7 +105,10 @@ final class SharedGroupFixture implements AutoCloseable {
             shard.lock();
             try {
                 shard.apply(
-                        address, now, outcome, operation instanceof SharedGroupOperation ? this::collect : ValueSink.NONE);
+                        address,
+                        now,
+                        outcome,
+                        operation instanceof SharedGroupOperation ? this::collect : ValueSink.NONE);
             } finally {
                 shard.unlock();
             }
@@ -180,7 +183,8 @@ final class SharedGroupFixture implements AutoCloseable {
 
     /** Reads a consumer's pending events again; returns them. */
     String reread(String consumer, long afterMillis) {
-        apply(new SharedGroupOperation.Reread(ROOM, GROUP, Bytes.utf8(consumer), afterMillis, 0, 100, Long.MAX_VALUE, 10));
+        apply(new SharedGroupOperation.Reread(
+                ROOM, GROUP, Bytes.utf8(consumer), afterMillis, 0, 100, Long.MAX_VALUE, 10));
         return got();
     }
 
@@ -224,9 +228,9 @@ final class SharedGroupFixture implements AutoCloseable {
 
     @Nullable
     StreamRoom findRoom() {
-        return withEncoded(new StreamOperation.Delete(ROOM), address ->
-                new StreamRoom[] {shard.streams().find(EncodedOperation.key(address), EncodedOperation.keyLength(address))})[
-                0];
+        return withEncoded(new StreamOperation.Delete(ROOM), address -> new StreamRoom[] {
+            shard.streams().find(EncodedOperation.key(address), EncodedOperation.keyLength(address))
+        })[0];
     }
 
     StreamRoom room() {
@@ -279,7 +283,8 @@ final class SharedGroupFixture implements AutoCloseable {
                         0,
                         Integer.MAX_VALUE,
                         dead -> lines.add(PendingEntry.offset(dead) + " "
-                                + Objects.requireNonNull(PendingEntry.reason(dead)).text()));
+                                + Objects.requireNonNull(PendingEntry.reason(dead))
+                                        .text()));
         return String.join(", ", lines);
     }
 

@@ -167,7 +167,8 @@ final class SharedGroupReferenceModel {
         } else {
             long wait = delay >= 0
                     ? delay
-                    : RedeliveryBackoff.millis(config.backoffMinMillis(), config.backoffMaxMillis(), entry.deliveries, offset);
+                    : RedeliveryBackoff.millis(
+                            config.backoffMinMillis(), config.backoffMaxMillis(), entry.deliveries, offset);
             entry.holder = null;
             entry.deadline = wait == 0 ? 0 : now + wait;
         }

@@ -106,7 +106,8 @@ final class SharedGroupReferenceModelTest {
         if (receipts.isEmpty()) {
             return;
         }
-        SharedGroupFixture.Out receipt = receipts.get(receipts.size() - 1 - random.nextInt(Math.min(20, receipts.size())));
+        SharedGroupFixture.Out receipt =
+                receipts.get(receipts.size() - 1 - random.nextInt(Math.min(20, receipts.size())));
         boolean holds = model.holds(receipt.offset(), receipt.deliveryNumber());
         store.ack(receipt);
         assertThat(store.outcome.itemError(0)).isEqualTo(holds ? null : ErrorCode.LEASE_LOST);
@@ -215,7 +216,8 @@ final class SharedGroupReferenceModelTest {
             model.release(consumer);
         } else if (random.nextInt(4) == 0) {
             long offset = offset();
-            store.apply(new SharedGroupOperation.SetPosition(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, new Start.At(offset), -1));
+            store.apply(new SharedGroupOperation.SetPosition(
+                    SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, new Start.At(offset), -1));
             model.goTo(offset);
         }
     }

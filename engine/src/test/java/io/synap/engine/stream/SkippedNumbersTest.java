@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.SharedGroupOperation;
-import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.Source;
@@ -51,7 +51,8 @@ class SkippedNumbersTest {
         seen.add("message " + store.outcome.itemNumber(0));
         store.apply(
                 new QueueOperation.Receive(JOBS, Bytes.utf8("c"), 1, 0, false),
-                message -> seen.add("receipt " + QueueMessageBlock.id(message) + "-" + QueueMessageBlock.deliveryNumber(message)));
+                message -> seen.add(
+                        "receipt " + QueueMessageBlock.id(message) + "-" + QueueMessageBlock.deliveryNumber(message)));
         return seen;
     }
 
@@ -100,7 +101,8 @@ class SkippedNumbersTest {
             assertThat(room.nextOffset()).isEqualTo(3);
             assertThat(room.appendOffset()).isEqualTo(EpochSequenceNumbers.SKIPPED + 3);
             store.fill("room", 2);
-            assertThat(store.offsets("room")).containsExactly(0L, 1L, 2L, EpochSequenceNumbers.SKIPPED + 3, EpochSequenceNumbers.SKIPPED + 4);
+            assertThat(store.offsets("room"))
+                    .containsExactly(0L, 1L, 2L, EpochSequenceNumbers.SKIPPED + 3, EpochSequenceNumbers.SKIPPED + 4);
             assertThat(List.of(room.had(2), room.had(3), room.had(100), room.had(EpochSequenceNumbers.SKIPPED + 3)))
                     .containsExactly(true, false, false, true);
             assertThat(List.of(room.countFrom(0), room.countFrom(2), room.countFrom(EpochSequenceNumbers.SKIPPED + 4)))

@@ -49,7 +49,8 @@ final class StreamRoomTest {
                         "event", "made", "data", "x", "other", "y", "", "", "key", "k", "data", "again"));
         assertThat(event.time()).isEqualTo(store.now);
         assertThat(event.id()).isEqualTo("5-1");
-        assertThat(StoredStreamEvent.flags(store.room("r").firstEvent()) & StoredStreamEvent.KEYED).isNotZero();
+        assertThat(StoredStreamEvent.flags(store.room("r").firstEvent()) & StoredStreamEvent.KEYED)
+                .isNotZero();
     }
 
     @Test
@@ -189,7 +190,8 @@ final class StreamRoomTest {
     void anAppendMayTrimEvenItself() {
         store.fill("r", 3);
         var event = new NewEvent(RoomEngineFixture.id("*"), RoomEngineFixture.fields("data", "v"));
-        assertThat(store.append("r", true, RoomEngineFixture.trim(By.LENGTH, 0), event).number())
+        assertThat(store.append("r", true, RoomEngineFixture.trim(By.LENGTH, 0), event)
+                        .number())
                 .isEqualTo(4);
         assertThat(store.ids).hasSize(1);
         assertThat(store.events("r")).isEmpty();
@@ -317,7 +319,8 @@ final class StreamRoomTest {
         store.fill("r", 3_000);
         StreamRoom room = store.room("r");
         List<Long> seen = new ArrayList<>();
-        long from = room.read(0, Long.MAX_VALUE, 100, Long.MAX_VALUE, event -> seen.add(StoredStreamEvent.offset(event)));
+        long from =
+                room.read(0, Long.MAX_VALUE, 100, Long.MAX_VALUE, event -> seen.add(StoredStreamEvent.offset(event)));
         store.trim("r", By.LENGTH, 1_000);
         from = room.read(from, Long.MAX_VALUE, 100, Long.MAX_VALUE, event -> seen.add(StoredStreamEvent.offset(event)));
         assertThat(from).isEqualTo(2_100);
@@ -371,7 +374,8 @@ final class StreamRoomTest {
             store.fill(name, 1);
         }
         List<String> names = new ArrayList<>();
-        for (StreamRoom room : store.shard.streams().after(RoomEngineFixture.name("a").toArray())) {
+        for (StreamRoom room :
+                store.shard.streams().after(RoomEngineFixture.name("a").toArray())) {
             names.add(new String(room.name(), StandardCharsets.UTF_8));
         }
         assertThat(names).containsExactly("{t}b", "{t}c");

@@ -1,7 +1,7 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 

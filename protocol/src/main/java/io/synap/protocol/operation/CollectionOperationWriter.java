@@ -1,7 +1,7 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 
 /**
  * Writes the operations on hashes, lists, sets and sorted sets. Confined to its owner, which reuses it. Start with a verb, add the items,

@@ -167,7 +167,8 @@ public final class OperationCodec {
             case OperationType.ADVANCE -> new SystemOperation.Advance(argument, expired(operation));
             case OperationType.SKIP -> new SystemOperation.Skip();
             case OperationType.REMEMBER -> new SystemOperation.Remember(argument, value);
-            case OperationType.MOVE_PLACE -> new SystemOperation.Place(placement(new OperationBodyReader().of(operation)));
+            case OperationType.MOVE_PLACE ->
+                new SystemOperation.Place(placement(new OperationBodyReader().of(operation)));
             case OperationType.MOVE_PIECE -> new SystemOperation.Piece(value);
             case OperationType.MOVE_LOAD -> new SystemOperation.Load(argument);
             case OperationType.RECORD_PUT -> new RecordOperation.Put(key, value, argument);

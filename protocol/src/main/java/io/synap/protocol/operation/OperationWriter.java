@@ -1,7 +1,7 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.ref.Reference;
 
 /**

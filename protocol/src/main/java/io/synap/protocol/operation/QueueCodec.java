@@ -248,7 +248,8 @@ public final class QueueCodec {
 
     /** Reads a well-formed operation on a queue. */
     static QueueOperation decode(long operation) {
-        Bytes queue = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        Bytes queue =
+                Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
         OperationBodyReader body = new OperationBodyReader().of(operation);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.QUEUE_CONFIGURE ->

@@ -225,7 +225,8 @@ public sealed interface SharedGroupOperation extends Operation {
     record Ack(Bytes room, Bytes group, List<Target> targets) implements SharedGroupOperation {}
 
     /** Gives events back. The error becomes part of a dead letter. */
-    record Nack(Bytes room, Bytes group, Retry retry, Bytes error, List<Target> targets) implements SharedGroupOperation {}
+    record Nack(Bytes room, Bytes group, Retry retry, Bytes error, List<Target> targets)
+            implements SharedGroupOperation {}
 
     /** Sets the end of leases to this long from now; 0 for the group's lease. */
     record Extend(Bytes room, Bytes group, long leaseMillis, List<Target> targets) implements SharedGroupOperation {}

@@ -116,7 +116,8 @@ public final class SharedGroupOperationCodec {
                 writeTargets(writer, extend.targets());
             }
             case SharedGroupOperation.Redrive redrive -> writeRedrive(writer, redrive);
-            case SharedGroupOperation.ControlRedrive control -> writer.putByte(bit(control.action() == RedriveAction.RESUME));
+            case SharedGroupOperation.ControlRedrive control ->
+                writer.putByte(bit(control.action() == RedriveAction.RESUME));
             case SharedGroupOperation.Purge purge -> writePurge(writer, purge);
         }
     }
@@ -213,7 +214,8 @@ public final class SharedGroupOperationCodec {
 
     /** Reads an encoded operation on a group. */
     static SharedGroupOperation decode(long operation) {
-        Bytes room = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        Bytes room =
+                Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
         OperationBodyReader body = new OperationBodyReader().of(operation);
         Bytes group = bytes(body);
         byte type = EncodedOperation.type(operation);
@@ -259,7 +261,8 @@ public final class SharedGroupOperationCodec {
             case OperationType.SHARED_ACK -> new SharedGroupOperation.Ack(room, group, targets(body));
             case OperationType.SHARED_NACK ->
                 new SharedGroupOperation.Nack(room, group, readRetry(body), bytes(body), targets(body));
-            case OperationType.SHARED_EXTEND -> new SharedGroupOperation.Extend(room, group, body.getLong(), targets(body));
+            case OperationType.SHARED_EXTEND ->
+                new SharedGroupOperation.Extend(room, group, body.getLong(), targets(body));
             default -> readDeadLetters(type, room, group, body);
         };
     }

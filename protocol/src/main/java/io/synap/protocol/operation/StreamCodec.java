@@ -138,7 +138,8 @@ public final class StreamCodec {
     }
 
     static StreamOperation decode(long operation) {
-        Bytes room = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        Bytes room =
+                Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
         OperationBodyReader body = new OperationBodyReader().of(operation);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.ROOM_CONFIGURE -> new Configure(room, Mode.of(body.getByte()), readSettings(body));

@@ -69,7 +69,8 @@ public final class TopicCodec {
      * @throws IllegalStateException if the body does not match the operation's type
      */
     public static TopicOperation decode(long operation) {
-        Bytes name = Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+        Bytes name =
+                Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
         OperationBodyReader body = new OperationBodyReader().of(operation);
         TopicOperation decoded = decode(EncodedOperation.type(operation), name, body);
         if (body.hasMore()) {

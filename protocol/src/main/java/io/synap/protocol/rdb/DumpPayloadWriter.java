@@ -20,8 +20,8 @@ public final class DumpPayloadWriter {
     }
 
     public static byte[] of(List<RdbValueElement> items) {
-        DumpPayloadWriter writer =
-                new DumpPayloadWriter(items.stream().anyMatch(item -> item instanceof RdbValueElement.Field at && at.deadline() != 0));
+        DumpPayloadWriter writer = new DumpPayloadWriter(items.stream()
+                .anyMatch(item -> item instanceof RdbValueElement.Field at && at.deadline() != 0));
         items.forEach(writer::add);
         return writer.finish();
     }

@@ -1,7 +1,7 @@
 package io.synap.protocol.rdb;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -49,7 +49,8 @@ public final class RdbDumpPayload {
      * @param stringBytesMax a value with a larger string is {@link RdbValueElement.Unsupported}
      * @throws RdbException if it is not a valid payload
      */
-    public static void readValue(InputStream payload, long length, int stringBytesMax, Consumer<RdbValueElement> items) {
+    public static void readValue(
+            InputStream payload, long length, int stringBytesMax, Consumer<RdbValueElement> items) {
         RdbInput in = new RdbInput(payload, length, stringBytesMax);
         new RdbValueReader(in, items).read(in.unsignedByte());
         end(in);
@@ -57,7 +58,8 @@ public final class RdbDumpPayload {
 
     /** As {@link #readValue(InputStream, long, int, Consumer)}, from native memory. */
     public static void readValue(NativeRange payload, int stringBytesMax, Consumer<RdbValueElement> items) {
-        ByteBuffer bytes = RawMemory.segment(payload.address(), payload.length()).asByteBuffer();
+        ByteBuffer bytes =
+                RawMemory.segment(payload.address(), payload.length()).asByteBuffer();
         InputStream stream = new InputStream() {
             @Override
             public int read() {

@@ -59,7 +59,9 @@ final class RdbStreamReader {
             if (node == null) {
                 tooLarge();
             } else {
-                node(new StreamId(base.getLong(), base.getLong()), new RdbPackedReader(RdbPackedReader.Format.LISTPACK, node));
+                node(
+                        new StreamId(base.getLong(), base.getLong()),
+                        new RdbPackedReader(RdbPackedReader.Format.LISTPACK, node));
             }
         }
         counters();
@@ -130,12 +132,14 @@ final class RdbStreamReader {
             added = in.number();
         }
         check((isPartial || length == events) && last.compareTo(previous) >= 0);
-        items.accept(new RdbValueElement.Counters(last, Math.max(added, length), removed.compareTo(last) > 0 ? last : removed));
+        items.accept(new RdbValueElement.Counters(
+                last, Math.max(added, length), removed.compareTo(last) > 0 ? last : removed));
     }
 
     private void group() {
         byte[] group = value.string();
-        items.accept(new RdbValueElement.Group(group, id(), type >= RdbTypes.STREAM_2 ? Math.max(-1, in.number()) : -1));
+        items.accept(
+                new RdbValueElement.Group(group, id(), type >= RdbTypes.STREAM_2 ? Math.max(-1, in.number()) : -1));
         readPending();
         for (long readers = in.count(); readers > 0; readers--) {
             byte[] reader = value.string();

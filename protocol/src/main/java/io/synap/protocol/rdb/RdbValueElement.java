@@ -56,7 +56,8 @@ public sealed interface RdbValueElement {
     /** A consumer of a group. */
     record Reader(byte[] group, byte[] name, long seenAt) implements RdbValueElement {}
 
-    record Pending(byte[] group, byte[] reader, StreamId id, long deliveredAt, long deliveries) implements RdbValueElement {}
+    record Pending(byte[] group, byte[] reader, StreamId id, long deliveredAt, long deliveries)
+            implements RdbValueElement {}
 
     /** The value cannot be used. Further items of it can follow, and mean nothing. The next value can be read. */
     record Unsupported(String reason) implements RdbValueElement {}

@@ -1,7 +1,7 @@
 package io.synap.protocol.resp;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;

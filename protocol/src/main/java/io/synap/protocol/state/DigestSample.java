@@ -18,7 +18,8 @@ public record DigestSample(long seed, int bits, long round) {
 
     /** A small part of a shard of this size. */
     public static DigestSample of(long seed, long keys, long bytes, long round) {
-        return new DigestSample(seed, Long.SIZE - Long.numberOfLeadingZeros(Math.max(keys / KEYS, bytes / BYTES)), round);
+        return new DigestSample(
+                seed, Long.SIZE - Long.numberOfLeadingZeros(Math.max(keys / KEYS, bytes / BYTES)), round);
     }
 
     /** Numbers belong to the same part in runs of 256, so that a digest reads memory in one place. */

@@ -79,7 +79,8 @@ final class RdbPayloadTest {
     void largeStringIsSkipped() {
         byte[] payload = DumpPayloadWriter.of(List.of(new RdbValueElement.Text(new byte[STRING_BYTES_MAX + 1])));
 
-        assertThat(read(payload).getFirst()).isEqualTo(new RdbValueElement.Unsupported("it has a part of more than 1024 bytes"));
+        assertThat(read(payload).getFirst())
+                .isEqualTo(new RdbValueElement.Unsupported("it has a part of more than 1024 bytes"));
     }
 
     @Test

@@ -2,8 +2,8 @@ package io.synap.protocol.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -33,8 +33,8 @@ class RespTextTest {
     private void check(long value) {
         String expected = Long.toString(value);
         long end = RespText.putLong(buffer.address(), value);
-        String written =
-                new String(RawMemory.toArray(buffer.address(), (int) (end - buffer.address())), StandardCharsets.US_ASCII);
+        String written = new String(
+                RawMemory.toArray(buffer.address(), (int) (end - buffer.address())), StandardCharsets.US_ASCII);
         assertThat(written).as("seed %d", SEED).isEqualTo(expected);
         assertThat(RespText.length(value)).isEqualTo(expected.length());
         assertThat(RespText.isLong(buffer.address(), expected.length())).isTrue();

@@ -34,7 +34,8 @@ final class SpellingSuggesterTest {
 
     @Test
     void atMostThreeAreSuggested() {
-        assertThat(SpellingSuggester.to("aab", List.of("aaa", "aac", "aad", "aae"))).hasSize(3);
+        assertThat(SpellingSuggester.to("aab", List.of("aaa", "aac", "aad", "aae")))
+                .hasSize(3);
     }
 
     @Test

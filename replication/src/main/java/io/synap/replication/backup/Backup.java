@@ -2,18 +2,18 @@ package io.synap.replication.backup;
 
 import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
-import io.synap.replication.consensus.RaftLogTail;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.SegmentNames;
-import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.raft.RaftLogTail;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,7 +37,8 @@ public final class Backup {
         return await(persistence.snapshots().between(() -> copyRunning(persistence, files, target)));
     }
 
-    private static BackupReport copyRunning(NodePersistence persistence, FileStore files, Path target) throws IOException {
+    private static BackupReport copyRunning(NodePersistence persistence, FileStore files, Path target)
+            throws IOException {
         StorageManifest manifest = persistence.manifest().manifest();
         SnapshotInfo newest = manifest.snapshots().getFirst();
         LogPosition end = persistence.log().storedSynced();
@@ -87,8 +88,8 @@ public final class Backup {
     }
 
     /** The tail gets a history of its own, because the cluster can have committed other operations instead. */
-    private static StorageManifest appendTail(Path directory, FileStore files, Path target, StorageManifest copied, RepairPlan plan)
-            throws IOException {
+    private static StorageManifest appendTail(
+            Path directory, FileStore files, Path target, StorageManifest copied, RepairPlan plan) throws IOException {
         SecureRandom random = new SecureRandom();
         Clock clock = Clock.systemUTC();
         HistoryId history = HistoryId.random(random);

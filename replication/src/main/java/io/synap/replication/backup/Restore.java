@@ -3,11 +3,11 @@ package io.synap.replication.backup;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.SegmentNames;
-import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,8 +27,8 @@ public final class Restore {
             Path backup, Path directory, FileStore files, Clock clock, RandomGenerator random) throws IOException {
         RepairPlan content = BackupCopyJob.examine(files, backup);
         StorageManifest manifest = ManifestFile.read(files, backup);
-        StorageManifest restored =
-                manifest.branched(HistoryId.random(random), content.kept(), ReplicationHistory.Cause.RESTORE, clock.millis());
+        StorageManifest restored = manifest.branched(
+                HistoryId.random(random), content.kept(), ReplicationHistory.Cause.RESTORE, clock.millis());
         List<Long> segments = SegmentNames.list(files, backup);
         files.createDirectories(directory);
         try (Closeable _ = DataDirectory.lock(directory, files)) {

@@ -1,8 +1,8 @@
 package io.synap.replication.clock;
 
-import io.synap.replication.damage.CorruptDataException;
-import io.synap.replication.files.FileStore;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.files.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
@@ -69,7 +69,8 @@ public record PersistedClock(String boot, long bootedMillis, long wallAheadMilli
         }
         String[] booted = lines[1].split(" ", -1);
         long ahead = value(lines[2]);
-        return new PersistedClock(booted[2], Long.parseLong(booted[1]), ahead, lines[3].isEmpty() ? ahead : value(lines[3]));
+        return new PersistedClock(
+                booted[2], Long.parseLong(booted[1]), ahead, lines[3].isEmpty() ? ahead : value(lines[3]));
     }
 
     private static long value(String line) {

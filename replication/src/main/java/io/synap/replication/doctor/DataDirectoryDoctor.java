@@ -3,15 +3,15 @@ package io.synap.replication.doctor;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.SegmentNames;
-import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -147,6 +147,10 @@ public final class DataDirectoryDoctor {
         }
         ReplicationHistory.Origin unknown = new ReplicationHistory.Origin.Initial();
         return new StorageManifest(
-                ids.stream().map(id -> new ReplicationHistory(id, unknown, clock.millis())).toList(), List.of(), 0);
+                ids.stream()
+                        .map(id -> new ReplicationHistory(id, unknown, clock.millis()))
+                        .toList(),
+                List.of(),
+                0);
     }
 }

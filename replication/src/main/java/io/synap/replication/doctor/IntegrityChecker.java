@@ -1,6 +1,6 @@
 package io.synap.replication.doctor;
 
-import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.HistoryId;
@@ -13,11 +13,11 @@ import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.LogScanResult;
 import io.synap.replication.log.LogScanner;
 import io.synap.replication.log.SegmentNames;
-import io.synap.replication.snapshot.StorageManifest;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.SnapshotReader;
+import io.synap.replication.snapshot.StorageManifest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.synap.replication.files;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.corruption.CorruptDataException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.synap.replication.files;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeHeap;
+import io.synap.protocol.memory.RawMemory;
 
 /** A growable range of native memory, initially zero. Confined to one thread at a time. */
 public final class NativeBuffer implements AutoCloseable {

@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeHeap;
+import io.synap.protocol.memory.RawMemory;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,6 +1,6 @@
 package io.synap.replication.log;
 
-import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;

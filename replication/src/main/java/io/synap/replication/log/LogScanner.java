@@ -3,7 +3,7 @@ package io.synap.replication.log;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
@@ -141,7 +141,8 @@ public final class LogScanner {
     /** Operations between two segments are missing. They were lost in a crash, or files were deleted. */
     private LogEnding gap(SegmentReader reader, List<Long> behind, long[] start, LogPosition synced)
             throws IOException {
-        LogCorruptionScanner survey = new LogCorruptionScanner(files, directory, synced.isAfter(known) ? synced : known, sequences);
+        LogCorruptionScanner survey =
+                new LogCorruptionScanner(files, directory, synced.isAfter(known) ? synced : known, sequences);
         survey.surveyRest(reader);
         survey.surveySegments(behind);
         String what = "operations between this segment and the next one are missing";

@@ -3,7 +3,7 @@ package io.synap.replication.log;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.replication.damage.CorruptDataException;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.history.SequenceVector;
 import java.io.Closeable;
 import java.io.IOException;

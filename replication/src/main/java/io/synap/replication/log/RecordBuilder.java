@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
 import java.util.Objects;
 
 /**
@@ -83,7 +83,8 @@ public final class RecordBuilder {
     /** Writes everything after the length word. */
     void writeTo(long record) {
         RawMemory.putLong(record + RecordFormat.TIME, time);
-        RawMemory.putInt(record + RecordFormat.TYPE_AND_COUNT, RecordFormat.typeAndCount(RecordFormat.OPERATIONS, count));
+        RawMemory.putInt(
+                record + RecordFormat.TYPE_AND_COUNT, RecordFormat.typeAndCount(RecordFormat.OPERATIONS, count));
         long at = record + RecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
             RawMemory.putLong(at, RawMemory.getLong(entry(i)));

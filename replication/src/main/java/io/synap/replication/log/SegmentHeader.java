@@ -1,8 +1,8 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.replication.damage.CorruptDataException;
-import io.synap.replication.damage.NewerFormatException;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.history.HistoryId;

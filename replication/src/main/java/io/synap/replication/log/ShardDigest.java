@@ -33,7 +33,8 @@ public record ShardDigest(int shard, long sequence, DigestSample sample, long di
         return new ShardDigest(
                 (int) RawMemory.getLong(at),
                 RawMemory.getLong(at + 8),
-                new DigestSample(RawMemory.getLong(at + 16), (int) RawMemory.getLong(at + 24), RawMemory.getLong(at + 32)),
+                new DigestSample(
+                        RawMemory.getLong(at + 16), (int) RawMemory.getLong(at + 24), RawMemory.getLong(at + 32)),
                 RawMemory.getLong(at + 40),
                 RecordFormat.time(record));
     }

@@ -1,11 +1,11 @@
 package io.synap.replication.snapshot;
 
-import io.synap.replication.damage.CorruptDataException;
-import io.synap.replication.damage.NewerFormatException;
-import io.synap.replication.files.FileStore;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.files.ChecksummedTextFile;
-import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.SequenceVector;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,7 +91,9 @@ public final class ManifestFile {
         ReplicationHistory.Origin origin = words[3].equals("founded")
                 ? new ReplicationHistory.Origin.Initial()
                 : new ReplicationHistory.Origin.Branched(
-                        HistoryId.parse(words[5]), SequenceVector.parse(words[6]), ReplicationHistory.Cause.valueOf(words[4]));
+                        HistoryId.parse(words[5]),
+                        SequenceVector.parse(words[6]),
+                        ReplicationHistory.Cause.valueOf(words[4]));
         return new ReplicationHistory(HistoryId.parse(words[1]), origin, Long.parseLong(words[2]));
     }
 

@@ -2,8 +2,8 @@ package io.synap.replication.snapshot;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.replication.damage.CorruptDataException;
-import io.synap.replication.damage.NewerFormatException;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;

@@ -1,8 +1,8 @@
 package io.synap.replication.snapshot;
 
 import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.SequenceVector;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -142,7 +142,9 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     /** The manifest for a copy of the directory. The server that uses the copy starts a new history. */
     public StorageManifest copied() {
         long sinceMillis = history().startedMillis();
-        return isCopy() ? this : branched(HistoryId.NONE, SequenceVector.ZERO, ReplicationHistory.Cause.RESTORE, sinceMillis);
+        return isCopy()
+                ? this
+                : branched(HistoryId.NONE, SequenceVector.ZERO, ReplicationHistory.Cause.RESTORE, sinceMillis);
     }
 
     /** The manifest of the directory from which this one was copied; itself if it is no copy. */
@@ -151,9 +153,11 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     }
 
     /** Starts a new history, which contains everything up to these sequences of the current one. */
-    public StorageManifest branched(HistoryId id, SequenceVector sequences, ReplicationHistory.Cause cause, long nowMillis) {
+    public StorageManifest branched(
+            HistoryId id, SequenceVector sequences, ReplicationHistory.Cause cause, long nowMillis) {
         List<ReplicationHistory> longer = new ArrayList<>(original().histories);
-        ReplicationHistory.Origin origin = new ReplicationHistory.Origin.Branched(longer.getLast().id(), sequences, cause);
+        ReplicationHistory.Origin origin =
+                new ReplicationHistory.Origin.Branched(longer.getLast().id(), sequences, cause);
         longer.add(new ReplicationHistory(id, origin, nowMillis));
         return withHistories(longer);
     }

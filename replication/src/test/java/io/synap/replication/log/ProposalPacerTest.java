@@ -63,6 +63,7 @@ class ProposalPacerTest {
         pace.proposed(0);
         pace.committed(300, 200, 900 * MILLI);
 
-        assertThat(pace.delay(200, 900 * MILLI + ProposalPacer.LINGER_NANOS_MAX)).isZero();
+        assertThat(pace.delay(200, 900 * MILLI + ProposalPacer.LINGER_NANOS_MAX))
+                .isZero();
     }
 }

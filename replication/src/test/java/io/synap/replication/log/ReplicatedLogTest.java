@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.replication.FakeStateMachine;
-import io.synap.replication.TestOperations;
 import io.synap.replication.SeededTestRunner;
 import io.synap.replication.TestNode;
+import io.synap.replication.TestOperations;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.HistoryId;
@@ -263,7 +263,8 @@ final class ReplicatedLogTest {
 
     @Test
     void aMemberLeadsOnceBeforeItLoadsItsStateAgain() {
-        assertThatThrownBy(() -> leader.log.becomeLeader(TERM + 1, proposed::add)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> leader.log.becomeLeader(TERM + 1, proposed::add))
+                .isInstanceOf(IllegalStateException.class);
     }
 
     @Test

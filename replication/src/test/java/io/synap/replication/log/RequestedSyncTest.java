@@ -3,8 +3,8 @@ package io.synap.replication.log;
 import static io.synap.replication.AwaitConditions.awaitTrue;
 
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.replication.TestOperations;
 import io.synap.replication.TestNode;
+import io.synap.replication.TestOperations;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.HistoryId;

@@ -78,7 +78,8 @@ final class BackupCommand implements Callable<Integer> {
             address = named.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
             backup = askServer(address, filesOf(config), "backup-" + System.currentTimeMillis());
         } catch (IllegalArgumentException wrong) {
-            return FatalErrorReporter.print(spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ExitCodes.USAGE);
+            return FatalErrorReporter.print(
+                    spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ExitCodes.USAGE);
         }
         if (backup.isPresent()) {
             return takeOver(backup.get(), address, isMeant ? Optional.of(folder) : Optional.empty());
@@ -141,8 +142,8 @@ final class BackupCommand implements Callable<Integer> {
                 HttpClient.newBuilder().sslContext(files.context()).build()) {
             HttpRequest.Builder request = HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name))
                     .POST(HttpRequest.BodyPublishers.noBody());
-            HttpResponse<String> answer =
-                    send(client, CliCredentials.of(System.getenv()).addTo(request).build(), address);
+            HttpResponse<String> answer = send(
+                    client, CliCredentials.of(System.getenv()).addTo(request).build(), address);
             if (answer.statusCode() == UNAUTHORIZED
                     || (answer.statusCode() == FORBIDDEN && answer.body().contains("NO_PERMISSION"))) {
                 throw new IOException("the server at " + address

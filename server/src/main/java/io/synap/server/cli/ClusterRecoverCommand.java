@@ -1,17 +1,17 @@
 package io.synap.server.cli;
 
-import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;
-import io.synap.replication.consensus.ClusterRecovery;
-import io.synap.replication.consensus.ClusterMember;
-import io.synap.replication.consensus.FeatureLevelFile;
-import io.synap.replication.consensus.RaftLogTail;
-import io.synap.replication.copy.HashSeed;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.fullsync.HashSeed;
+import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.raft.ClusterRecovery;
+import io.synap.replication.raft.FeatureLevelFile;
+import io.synap.replication.raft.RaftLogTail;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.logging.Logging;
-import io.synap.server.node.FeatureLevel;
+import io.synap.server.core.logging.Logging;
+import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -78,8 +78,8 @@ final class ClusterRecoverCommand implements Callable<Integer> {
 
     private void print(ClusterRecovery.Plan plan) {
         RaftLogTail.Summary tail = plan.tail();
-        System.out.println(
-                "former members: " + plan.members().stream().map(ClusterMember::name).collect(Collectors.joining(", ")));
+        System.out.println("former members: "
+                + plan.members().stream().map(ClusterMember::name).collect(Collectors.joining(", ")));
         System.out.println("last entry:     term " + tail.term() + ", index " + tail.index());
         System.out.println("may be missing: writes that were acknowledged after " + plan.newest());
         if (plan.missingEntries() > 0) {

@@ -37,7 +37,8 @@ final class DoctorCommand implements Callable<Integer> {
             return ExitCodes.OK;
         }
         DataDirectoryChecks.refuseForeign(directory);
-        DataDirectoryDoctor doctor = new DataDirectoryDoctor(new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
+        DataDirectoryDoctor doctor =
+                new DataDirectoryDoctor(new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
         IntegrityReport found = repair ? doctor.repair(directory) : doctor.examine(directory);
         System.out.println(found.describe());
         if (repair && found.isDamaged()) {

@@ -3,7 +3,7 @@ package io.synap.server.cli;
 import io.synap.protocol.text.FilePaths;
 import io.synap.replication.StartRefusedException;
 import io.synap.server.config.ConfigException;
-import io.synap.server.logging.Logging;
+import io.synap.server.core.logging.Logging;
 import java.io.IOException;
 import java.io.PrintWriter;
 import org.jspecify.annotations.Nullable;

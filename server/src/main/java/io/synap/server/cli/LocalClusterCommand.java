@@ -1,9 +1,9 @@
 package io.synap.server.cli;
 
-import io.synap.replication.consensus.ClusterMember;
-import io.synap.server.account.SecretFile;
+import io.synap.replication.raft.ClusterMember;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.core.account.SecretFile;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

@@ -1,18 +1,18 @@
 package io.synap.server.cli;
 
-import io.synap.analysis.store.StorageBudget;
-import io.synap.analysis.store.MetadataStore;
 import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.analysis.store.MetadataStore;
+import io.synap.analysis.store.StorageBudget;
 import io.synap.analysis.worker.LogMiningWorker;
-import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.SynapClient;
-import io.synap.server.logging.Logging;
-import io.synap.server.telemetry.LogAnalysisMetrics;
-import io.synap.server.telemetry.ExpositionFormat;
+import io.synap.server.core.logging.Logging;
+import io.synap.server.core.metrics.ExpositionFormat;
+import io.synap.server.core.metrics.LogAnalysisMetrics;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
@@ -60,7 +60,8 @@ final class LogWorkerCommand {
         // A wrong login ends the command. Later failures are repeated.
         var _ = MetadataStore.projectIds(client);
         LogAnalysisCounters counters = new LogAnalysisCounters();
-        OutputObjectBuilder ready = new OutputObjectBuilder().number("threads", threads).number("memory_bytes", memory);
+        OutputObjectBuilder ready =
+                new OutputObjectBuilder().number("threads", threads).number("memory_bytes", memory);
         String text = "ready server=" + String.join(",", run.servers()) + " threads=" + threads + " memory="
                 + (memory >> 20) + "MB";
         if (run.has(METRICS)) {
@@ -77,7 +78,8 @@ final class LogWorkerCommand {
     }
 
     /** Returns the address, with the port that the system has chosen for 0. */
-    private static String serve(ServerAddress address, LogAnalysisCounters counters) throws IOException, InterruptedException {
+    private static String serve(ServerAddress address, LogAnalysisCounters counters)
+            throws IOException, InterruptedException {
         LogAnalysisMetrics metrics = new LogAnalysisMetrics(counters);
         Vertx vertx = Vertx.vertx(new VertxOptions()
                 .setEventLoopPoolSize(1)

@@ -9,7 +9,7 @@ final class NativeFunctionPreloader {
             "io.synap.engine.memory.NativeMemory",
             "io.synap.replication.files.NativeCalls$Locking",
             "io.synap.protocol.memory.NativeHeap",
-            "io.synap.server.time.SystemUptime");
+            "io.synap.server.core.time.SystemUptime");
 
     private NativeFunctionPreloader() {}
 

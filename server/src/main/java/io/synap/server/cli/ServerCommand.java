@@ -1,11 +1,11 @@
 package io.synap.server.cli;
 
 import io.synap.server.config.LoadedConfig;
-import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.logging.Logging;
+import io.synap.server.core.node.RequestHeapBudget;
 import io.synap.server.lifecycle.ServerVersion;
-import io.synap.server.limit.HeapLimit;
-import io.synap.server.logging.Logging;
-import io.synap.server.node.RequestHeapBudget;
+import io.synap.server.lifecycle.SynapServer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.Objects;

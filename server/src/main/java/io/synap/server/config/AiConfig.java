@@ -92,12 +92,13 @@ public record AiConfig(
     List<SettingConflict> conflicts() {
         List<SettingConflict> all = new ArrayList<>();
         providers.forEach((name, declared) -> declared.problem()
-                .ifPresent(problem -> all.add(new SettingConflict(List.of("logs.ai.providers"), name + ": " + problem))));
+                .ifPresent(
+                        problem -> all.add(new SettingConflict(List.of("logs.ai.providers"), name + ": " + problem))));
         Optional<String> wrong = all.isEmpty() && !defaultProviders.isEmpty()
                 ? AiSettings.problem(defaultProviders, settings(Map.of()).providers())
                 : Optional.empty();
-        wrong.ifPresent(
-                problem -> all.add(new SettingConflict(List.of("logs.ai.default_providers", "logs.ai.providers"), problem)));
+        wrong.ifPresent(problem ->
+                all.add(new SettingConflict(List.of("logs.ai.default_providers", "logs.ai.providers"), problem)));
         return all;
     }
 }

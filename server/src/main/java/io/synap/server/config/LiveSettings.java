@@ -267,7 +267,8 @@ public final class LiveSettings {
     public synchronized LoadedConfig with(Map<String, ?> values) {
         Map<String, Object> all = new HashMap<>(SettingCatalogue.OF_SYNAP.valuesOf(local.config()));
         all.putAll(values);
-        return new LoadedConfig(SettingCatalogue.OF_SYNAP.build(all, SynapConfig.class), local.places(), source, pending);
+        return new LoadedConfig(
+                SettingCatalogue.OF_SYNAP.build(all, SynapConfig.class), local.places(), source, pending);
     }
 
     private static LoadedConfig changed(LoadedConfig base, Map<String, String> changes, String place) {
@@ -287,7 +288,8 @@ public final class LiveSettings {
                 places.put(path, place);
                 setting.type()
                         .read(text)
-                        .ifPresentOrElse(value -> values.put(path, value), () -> problems.add(setting.errorMessage(text)));
+                        .ifPresentOrElse(
+                                value -> values.put(path, value), () -> problems.add(setting.errorMessage(text)));
             }
         });
         return merged(base, values, places, problems);

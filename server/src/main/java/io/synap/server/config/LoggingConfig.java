@@ -13,7 +13,7 @@ public record LoggingConfig(
         @Setting(
                 value = "{}",
                 live = true,
-                about = "Minimum levels of packages or classes, such as {io.synap.server.http: debug}.")
+                about = "Minimum levels of packages or classes, such as {io.synap.server.transport.http: debug}.")
         Map<String, LogLevel> levels,
 
         @Setting(value = "json", about = "Format of a line on stderr, on stdout or in a file; text is easier to read.")

@@ -68,7 +68,7 @@ record MapSettingType(Pattern name, SettingType value, String allowed) implement
         return new MapSettingType(
                 Pattern.compile("[\\w$]+(\\.[\\w$]+)*"),
                 level,
-                "a mapping of packages to " + level.allowed() + ", such as {io.synap.server.http: debug}");
+                "a mapping of packages to " + level.allowed() + ", such as {io.synap.server.transport.http: debug}");
     }
 
     @Override

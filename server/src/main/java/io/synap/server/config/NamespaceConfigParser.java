@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 import io.synap.protocol.operation.StreamOperation.Settings;
-import io.synap.server.security.Namespace;
+import io.synap.server.core.security.Namespace;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;

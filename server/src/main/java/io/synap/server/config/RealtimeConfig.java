@@ -2,10 +2,10 @@ package io.synap.server.config;
 
 import io.synap.analysis.source.AllowedHosts;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.security.PermissionGrant;
-import io.synap.server.security.Namespace;
-import io.synap.server.security.NamespaceResolver;
-import io.synap.server.security.Permission;
+import io.synap.server.core.security.Namespace;
+import io.synap.server.core.security.NamespaceResolver;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionGrant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +80,8 @@ public record RealtimeConfig(
     /** For a configuration without conflicts. */
     public List<PermissionGrant> readGrants() {
         return grants.entrySet().stream()
-                .map(each -> PermissionGrant.of(each.getKey(), List.of(each.getValue().split(" *, *", -1))))
+                .map(each -> PermissionGrant.of(
+                        each.getKey(), List.of(each.getValue().split(" *, *", -1))))
                 .toList();
     }
 

@@ -216,7 +216,8 @@ sealed interface RedisConfigParameter {
                 path,
                 config -> Long.toString(reader.applyAsLong(config)),
                 UnaryOperator.identity(),
-                "argument must be " + SettingCatalogue.OF_SYNAP.required(path).type().allowed());
+                "argument must be "
+                        + SettingCatalogue.OF_SYNAP.required(path).type().allowed());
     }
 
     private static Live number(String name, String path, Function<SynapConfig, Integer> reader) {
@@ -225,7 +226,8 @@ sealed interface RedisConfigParameter {
                 path,
                 config -> reader.apply(config).toString(),
                 UnaryOperator.identity(),
-                "argument must be " + SettingCatalogue.OF_SYNAP.required(path).type().allowed());
+                "argument must be "
+                        + SettingCatalogue.OF_SYNAP.required(path).type().allowed());
     }
 
     private static String oneOf(List<String> words) {

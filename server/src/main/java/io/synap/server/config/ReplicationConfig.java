@@ -3,7 +3,8 @@ package io.synap.server.config;
 import java.util.Optional;
 
 /** The section {@code replication}: copies of the data on other servers. */
-@ConfigSection("Copies of the data on other servers, which are replicas of this one, or of which this one is a replica.")
+@ConfigSection(
+        "Copies of the data on other servers, which are replicas of this one, or of which this one is a replica.")
 public record ReplicationConfig(
         @Setting(value = "true", about = "Let replicas connect.")
         boolean enabled,

@@ -186,7 +186,8 @@ final class SettingCatalogue {
             case Class<?> t when t == String.class -> text(setting);
             case Class<?> t when t == Path.class -> new SettingType.FilePath();
             case Class<?> t when t == Map.class -> map(component);
-            case Class<?> t when t == List.class -> new ListSettingType(Pattern.compile(setting.pattern()), setting.form());
+            case Class<?> t
+            when t == List.class -> new ListSettingType(Pattern.compile(setting.pattern()), setting.form());
             case Class<?> t when t == Optional.class -> SettingType.Auto.text(text(setting));
             case Class<?> t when t == OptionalInt.class -> SettingType.Auto.number(number(setting.range()));
             case Class<?> t when t == OptionalLong.class -> SettingType.Auto.size(size(setting.range()));

@@ -38,7 +38,8 @@ record SettingConflict(List<String> paths, String message) {
             try {
                 var _ = new BoundedRegexCompiler().compile(regex);
             } catch (IllegalArgumentException invalid) {
-                conflicts.add(new SettingConflict(List.of("logs.redaction_patterns"), name + ": " + invalid.getMessage()));
+                conflicts.add(
+                        new SettingConflict(List.of("logs.redaction_patterns"), name + ": " + invalid.getMessage()));
             }
         });
         return conflicts;
@@ -173,7 +174,8 @@ record SettingConflict(List<String> paths, String message) {
                 "all files together cannot be smaller than one");
     }
 
-    private static void atLeast(List<SettingConflict> conflicts, List<String> paths, long actual, long least, String reason) {
+    private static void atLeast(
+            List<SettingConflict> conflicts, List<String> paths, long actual, long least, String reason) {
         if (actual < least) {
             String others = String.join(" and ", paths.subList(1, paths.size()));
             String message = "%s is less than the %s that %s require: %s"

@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.replication.consensus.RaftGroupClient;
+import io.synap.replication.raft.RaftGroupClient;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

@@ -1,16 +1,16 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.account.AccountAuthenticator;
-import io.synap.server.command.AccessControl;
-import io.synap.server.command.RateLimitRule;
-import io.synap.server.command.NodeRoleRule;
 import io.synap.server.config.RateLimitConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.DataNode;
-import io.synap.server.quota.RateLimitSettings;
-import io.synap.server.quota.RateLimitSettings.Rate;
-import io.synap.server.quota.RateLimiterRegistry;
-import io.synap.server.security.Authenticator;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.NodeRoleRule;
+import io.synap.server.core.command.RateLimitRule;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.quota.RateLimitSettings;
+import io.synap.server.core.quota.RateLimitSettings.Rate;
+import io.synap.server.core.quota.RateLimiterRegistry;
+import io.synap.server.core.security.Authenticator;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,7 +18,8 @@ import java.util.List;
 final class AccessControlWiring {
     private AccessControlWiring() {}
 
-    static AccessControl control(SynapConfig config, DataNode node, AccountAuthenticator accounts, List<AccessControl.Rule> more) {
+    static AccessControl control(
+            SynapConfig config, DataNode node, AccountAuthenticator accounts, List<AccessControl.Rule> more) {
         List<AccessControl.Rule> rules = rules(node, more, config.rateLimit());
         if (config.cluster().enabled() && !config.auth().enabled()) {
             rules.addFirst(new ShardGroupWiring.AuthRequiredRule(accounts));
@@ -43,7 +44,8 @@ final class AccessControlWiring {
                         new Rate(config.requestsPerSecond(), 1, config.burstSize()),
                         config.expensiveCost(),
                         new Rate(config.aiPerMinute(), 60, config.aiPerMinute()));
-            case PUBLIC -> new RateLimitSettings(new Rate(100, 900, 100), config.expensiveCost(), new Rate(20, 300, 20));
+            case PUBLIC ->
+                new RateLimitSettings(new Rate(100, 900, 100), config.expensiveCost(), new Rate(20, 300, 20));
         };
     }
 }

@@ -1,20 +1,20 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.text.FilePaths;
-import io.synap.replication.shipping.ReplicationSecret;
-import io.synap.server.account.AccountAuthenticator;
-import io.synap.server.account.RecordAccountStore;
-import io.synap.server.account.SecretFile;
-import io.synap.server.account.JwtCodec;
-import io.synap.server.audit.RoomAuditLog;
+import io.synap.replication.replica.ReplicationSecret;
 import io.synap.server.config.AuthConfig;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.DataNode;
-import io.synap.server.node.ReplicationRole;
-import io.synap.server.security.AuditLog;
-import io.synap.server.telemetry.Telemetry;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.account.JwtCodec;
+import io.synap.server.core.account.RecordAccountStore;
+import io.synap.server.core.account.SecretFile;
+import io.synap.server.core.audit.RoomAuditLog;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.security.AuditLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -50,7 +50,8 @@ final class AccountWiring {
     }
 
     /** @throws IOException if a secret cannot be read, or is too short */
-    static AccountAuthenticator open(SynapConfig config, DataNode node, AuditLog audit, Clock clock) throws IOException {
+    static AccountAuthenticator open(SynapConfig config, DataNode node, AuditLog audit, Clock clock)
+            throws IOException {
         SecureRandom random = new SecureRandom();
         AuthConfig auth = config.auth();
         AccountAuthenticator accounts = new AccountAuthenticator(

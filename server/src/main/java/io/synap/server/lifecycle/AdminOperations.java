@@ -9,13 +9,13 @@ import io.synap.replication.backup.BackupReport;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.snapshot.SnapshotInfo;
-import io.synap.server.completion.CompletionPublisher;
-import io.synap.server.completion.OperationRequester;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
-import io.synap.server.node.ExpirySweeper;
-import io.synap.server.node.LeaderTracker;
-import io.synap.server.node.ReplicationRole;
+import io.synap.server.core.node.ExpirySweeper;
+import io.synap.server.core.node.LeaderTracker;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.OperationRequester;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,12 @@ final class AdminOperations {
     private final CompletionPublisher completions;
     private final LiveSettings live;
 
-    AdminOperations(NodeStorage storage, ExpirySweeper expiry, CompletionPublisher completions, Runnable shutdown, LiveSettings live) {
+    AdminOperations(
+            NodeStorage storage,
+            ExpirySweeper expiry,
+            CompletionPublisher completions,
+            Runnable shutdown,
+            LiveSettings live) {
         this.live = live;
         this.completions = completions;
         this.storage = storage;

@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.feed.ChangeFeed;
-import io.synap.server.telemetry.MetricFamilies;
-import io.synap.server.telemetry.MetricSource;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.data.feed.ChangeFeed;
 
 /** Metrics of the change feed. Stateless. */
 record ChangeFeedMetrics(ChangeFeed feed) implements MetricSource {

@@ -2,11 +2,11 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ShardPlacement;
-import io.synap.replication.consensus.ClusterStatus;
-import io.synap.server.cluster.ClusterMembership;
-import io.synap.server.node.DataNode;
-import io.synap.server.telemetry.MetricFamilies;
-import io.synap.server.telemetry.MetricSource;
+import io.synap.replication.raft.ClusterStatus;
+import io.synap.server.cluster.membership.ClusterMembership;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.node.DataNode;
 import java.util.Locale;
 import java.util.stream.IntStream;
 

@@ -1,9 +1,9 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.command.CommandCatalogue;
-import io.synap.server.command.CommandSpec;
-import io.synap.server.telemetry.KvOperationLabel;
-import io.synap.server.telemetry.ResourceMetricFamily;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.metrics.KvOperationLabel;
+import io.synap.server.core.metrics.ResourceMetricFamily;
 import org.jspecify.annotations.Nullable;
 
 /**

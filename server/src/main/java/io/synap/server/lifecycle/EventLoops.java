@@ -3,7 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.ServerConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.ConnectionLimit;
+import io.synap.server.core.node.ConnectionLimit;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.transport.Transport;

@@ -5,60 +5,60 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.NameFormatter;
 import io.synap.replication.NodePersistence;
-import io.synap.replication.consensus.RaftGroupClient;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
-import io.synap.server.account.AccountAuthenticator;
-import io.synap.server.call.CommandLimits;
-import io.synap.server.call.collection.CollectionHandlerRegistry;
-import io.synap.server.call.logs.LogAnalysisService;
-import io.synap.server.call.stream.RoomSubscriptionContext;
-import io.synap.server.call.system.ServerAdmin;
-import io.synap.server.call.system.HttpConnectionRegistry;
-import io.synap.server.cluster.ClusterAdmin;
-import io.synap.server.command.AccessControl;
-import io.synap.server.completion.CompletionPublisher;
-import io.synap.server.completion.OperationRequester;
+import io.synap.replication.raft.RaftGroupClient;
+import io.synap.server.cluster.membership.ClusterAdmin;
+import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.HttpConfig;
 import io.synap.server.config.SseConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.config.WebSocketConfig;
-import io.synap.server.family.CommandServices;
-import io.synap.server.feed.ChangeFeed;
-import io.synap.server.http.HttpApiServer;
-import io.synap.server.http.HttpLimits;
-import io.synap.server.http.HttpMetricsRecorder;
-import io.synap.server.http.SubscriptionTransport;
-import io.synap.server.http.OriginGuard;
-import io.synap.server.http.TrustedProxies;
-import io.synap.server.logging.RequestIdGenerator;
-import io.synap.server.mcp.McpRoutes;
-import io.synap.server.mcp.McpSettings;
-import io.synap.server.mcp.McpLongPollRegistry;
-import io.synap.server.node.ConnectionBufferBudget;
-import io.synap.server.node.LeaderTracker;
-import io.synap.server.node.ReplicationRole;
-import io.synap.server.performance.PerformanceMonitor;
-import io.synap.server.pubsub.PubSubService;
-import io.synap.server.replica.ReplicationAdmin;
-import io.synap.server.resp.RespClientIdentity;
-import io.synap.server.resp.RespServer;
-import io.synap.server.sse.SseLimits;
-import io.synap.server.sse.SseMetricsRecorder;
-import io.synap.server.sse.SseRoutes;
-import io.synap.server.telemetry.HttpRouteMetrics;
-import io.synap.server.telemetry.KvOperationLabel;
-import io.synap.server.telemetry.KvStatusLabel;
-import io.synap.server.telemetry.SseStreamMetrics;
-import io.synap.server.telemetry.Telemetry;
-import io.synap.server.telemetry.ExpositionFormat;
-import io.synap.server.tls.ListenerTls;
-import io.synap.server.tls.PeerTls;
-import io.synap.server.topic.TopicLimits;
-import io.synap.server.tracing.Tracing;
-import io.synap.server.websocket.WebSocketSettings;
-import io.synap.server.websocket.WebSocketEndpoint;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.admin.HttpConnectionRegistry;
+import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.logging.RequestIdGenerator;
+import io.synap.server.core.metrics.ExpositionFormat;
+import io.synap.server.core.metrics.HttpRouteMetrics;
+import io.synap.server.core.metrics.KvOperationLabel;
+import io.synap.server.core.metrics.KvStatusLabel;
+import io.synap.server.core.metrics.SseStreamMetrics;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.node.LeaderTracker;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.core.tls.ListenerTls;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.tracing.Tracing;
+import io.synap.server.data.collection.json.CollectionHandlerRegistry;
+import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.OperationRequester;
+import io.synap.server.data.feed.ChangeFeed;
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.stream.RoomSubscriptionContext;
+import io.synap.server.data.topic.TopicLimits;
+import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.transport.http.HttpApiServer;
+import io.synap.server.transport.http.HttpLimits;
+import io.synap.server.transport.http.HttpMetricsRecorder;
+import io.synap.server.transport.http.OriginGuard;
+import io.synap.server.transport.http.SubscriptionTransport;
+import io.synap.server.transport.http.TrustedProxies;
+import io.synap.server.transport.mcp.McpLongPollRegistry;
+import io.synap.server.transport.mcp.McpRoutes;
+import io.synap.server.transport.mcp.McpSettings;
+import io.synap.server.transport.resp.RespClientIdentity;
+import io.synap.server.transport.resp.RespServer;
+import io.synap.server.transport.sse.SseLimits;
+import io.synap.server.transport.sse.SseMetricsRecorder;
+import io.synap.server.transport.sse.SseRoutes;
+import io.synap.server.transport.websocket.WebSocketEndpoint;
+import io.synap.server.transport.websocket.WebSocketSettings;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -148,7 +148,8 @@ final class HttpWiring implements ServerAdmin {
                 new CollectionHandlerRegistry.Shared(resp.commands()));
     }
 
-    HttpApiServer.Setup setup(CommandServices services, ListenerTls tls, PeerTls peers, Tracing tracing) throws IOException {
+    HttpApiServer.Setup setup(CommandServices services, ListenerTls tls, PeerTls peers, Tracing tracing)
+            throws IOException {
         HttpConfig http = config.http();
         return new HttpApiServer.Setup(
                 http.host(),
@@ -180,7 +181,8 @@ final class HttpWiring implements ServerAdmin {
         return List.of(
                 loop -> new SseRoutes(loop, events, metrics),
                 loop -> new McpRoutes(loop, ServerVersion.current(), tools, telemetry.mcp()::record, waits),
-                loop -> new WebSocketEndpoint(loop, sockets, buffers, new WebSocketMetricsWiring(telemetry.newWebSocketCounters())));
+                loop -> new WebSocketEndpoint(
+                        loop, sockets, buffers, new WebSocketMetricsWiring(telemetry.newWebSocketCounters())));
     }
 
     private long stallMillis() {
@@ -386,7 +388,8 @@ final class HttpWiring implements ServerAdmin {
                         "id", each.id(),
                         "timestamp", TimeUnit.SECONDS.toMillis(each.seconds()),
                         "duration_micros", each.micros(),
-                        "arguments", each.arguments().stream().map(NameFormatter::of).toList(),
+                        "arguments",
+                                each.arguments().stream().map(NameFormatter::of).toList(),
                         "addr", each.address(),
                         "name", each.clientName()))
                 .toList();

@@ -1,22 +1,24 @@
 package io.synap.server.lifecycle;
 
 import io.netty.channel.EventLoop;
-import io.synap.server.node.DataNode;
-import io.synap.server.notify.KeyspaceNotificationPublisher;
-import io.synap.server.pubsub.PubSubService;
-import io.synap.server.pubsub.PubSubDispatcher;
-import io.synap.server.security.PermissionDomain;
-import io.synap.server.telemetry.Telemetry;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.notify.KeyspaceNotificationPublisher;
+import io.synap.server.data.pubsub.PubSubDispatcher;
+import io.synap.server.data.pubsub.PubSubService;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 
 /** Publishes keyspace notifications on one event loop, and counts them. Thread-safe. */
-record KeyspaceNotificationWiring(PubSubService hub, PubSubDispatcher loop) implements KeyspaceNotificationPublisher.Publisher {
+record KeyspaceNotificationWiring(PubSubService hub, PubSubDispatcher loop)
+        implements KeyspaceNotificationPublisher.Publisher {
     /** Starts to publish the events that the settings select. */
     static void start(DataNode node, PubSubService hub, Vertx vertx, Telemetry telemetry) {
         EventLoop eventLoop = ((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop();
         KeyspaceNotificationWiring publisher = new KeyspaceNotificationWiring(hub, hub.loop(eventLoop));
-        KeyspaceNotificationPublisher notifier = new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::synced, publisher);
+        KeyspaceNotificationPublisher notifier =
+                new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::synced, publisher);
         node.onSynced(position -> notifier.wake());
         telemetry.add(families -> {
             families.counter(

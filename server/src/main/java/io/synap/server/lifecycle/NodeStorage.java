@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle;
 
-import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.HashSlots;
@@ -9,36 +9,36 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.RecoveryReport;
 import io.synap.replication.clock.PersistedClock;
-import io.synap.replication.consensus.FeatureLevelFile;
-import io.synap.replication.consensus.AppliedIndex;
-import io.synap.replication.copy.ReplicaOfState;
-import io.synap.replication.copy.HashSeed;
-import io.synap.replication.copy.FullSyncReceiver;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.fullsync.FullSyncReceiver;
+import io.synap.replication.fullsync.HashSeed;
+import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogEnding;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.OperationLog;
-import io.synap.replication.shipping.ReplicaRegistry;
-import io.synap.replication.shipping.ReplicationStorage;
-import io.synap.replication.shipping.ReplicationClocks;
+import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.raft.AppliedIndex;
+import io.synap.replication.raft.FeatureLevelFile;
+import io.synap.replication.replica.ReplicaRegistry;
+import io.synap.replication.replica.ReplicationClocks;
+import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.SnapshotOptions;
-import io.synap.server.collection.OffHeapMemberBuffer;
+import io.synap.server.cluster.replica.PersistentState;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.ReadProof;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.limit.TransactionSizeLimit;
-import io.synap.server.node.FeatureLevel;
-import io.synap.server.node.LeaderTracker;
-import io.synap.server.node.MemoryBudget;
-import io.synap.server.node.DataNode;
-import io.synap.server.node.ReplicationRole;
-import io.synap.server.replica.PersistentState;
-import io.synap.server.time.ClockSources;
-import io.synap.server.time.NodeClock;
+import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.LeaderTracker;
+import io.synap.server.core.node.MemoryBudget;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.time.ClockSources;
+import io.synap.server.core.time.NodeClock;
+import io.synap.server.data.collection.OffHeapMemberBuffer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -106,18 +106,20 @@ final class NodeStorage implements PersistentState, AutoCloseable {
                 Math.toIntExact(config.limits().valueBytesMax())));
         try {
             NodePersistence persistence = kept.enabled()
-                    ? NodePersistence.open(kept.dir(), options(config, following), new DiskFileStore(), engine, clock, random)
+                    ? NodePersistence.open(
+                            kept.dir(), options(config, following), new DiskFileStore(), engine, clock, random)
                     : null;
             if (persistence != null && following.isPrimary() && bootstrapsAfterDataLoss(config, persistence)) {
                 var _ = persistence.promote();
             }
-            ReplicatedLog replicatedLog = persistence != null && config.cluster().enabled() && following.isPrimary()
-                    ? new ReplicatedLog(
-                            persistence.log(),
-                            options(config, following).log(),
-                            sequences(engine),
-                            config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0)
-                    : null;
+            ReplicatedLog replicatedLog =
+                    persistence != null && config.cluster().enabled() && following.isPrimary()
+                            ? new ReplicatedLog(
+                                    persistence.log(),
+                                    options(config, following).log(),
+                                    sequences(engine),
+                                    config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0)
+                            : null;
             DataNode node = node(config, engine, persistence, replicatedLog, clock, random);
             if (persistence != null) {
                 settle(persistence, following, engine);
@@ -136,7 +138,8 @@ final class NodeStorage implements PersistentState, AutoCloseable {
             if (replicatedLog != null) {
                 persistence.snapshots().setCommitCheck(shown -> shown.isWithin(replicatedLog.sequences()));
             }
-            ReplicaRegistry replicas = new ReplicaRegistry(source, new ReplicationClocks(System::nanoTime, node.time()::now));
+            ReplicaRegistry replicas =
+                    new ReplicaRegistry(source, new ReplicationClocks(System::nanoTime, node.time()::now));
             if (replicatedLog == null) {
                 // The positions of a cluster's log are not those of the own one, which replicas confirm.
                 node.setReplicas(replicas);
@@ -196,7 +199,8 @@ final class NodeStorage implements PersistentState, AutoCloseable {
         if (!config.persistence().enabled()) {
             return random.nextLong();
         }
-        return HashSeed.of(new DiskFileStore(), data, config.cluster().enabled() ? ClusterWiring.random(config) : random);
+        return HashSeed.of(
+                new DiskFileStore(), data, config.cluster().enabled() ? ClusterWiring.random(config) : random);
     }
 
     private static DataNode node(
@@ -232,7 +236,8 @@ final class NodeStorage implements PersistentState, AutoCloseable {
     }
 
     /** Stores whom the folder follows. One that no longer follows a server gets a history of its own. */
-    private static void settle(NodePersistence persistence, ReplicaOfState following, StorageEngine engine) throws IOException {
+    private static void settle(NodePersistence persistence, ReplicaOfState following, StorageEngine engine)
+            throws IOException {
         DiskFileStore files = new DiskFileStore();
         Path folder = persistence.directory();
         boolean complete = following.completeAt().isWithin(sequences(engine));
@@ -268,11 +273,14 @@ final class NodeStorage implements PersistentState, AutoCloseable {
             return ReplicationRole.PRIMARY;
         }
         SequenceVector present = sequences(engine);
-        return present.total() > 0 && following.completeAt().isWithin(present) ? ReplicationRole.REPLICA : ReplicationRole.LOADING;
+        return present.total() > 0 && following.completeAt().isWithin(present)
+                ? ReplicationRole.REPLICA
+                : ReplicationRole.LOADING;
     }
 
     /** The time continues where that of the recovered data ended. */
-    private static NodeClock time(ClockSources clocks, StorageEngine engine, @Nullable NodePersistence persistence, boolean isMember) {
+    private static NodeClock time(
+            ClockSources clocks, StorageEngine engine, @Nullable NodePersistence persistence, boolean isMember) {
         if (persistence == null) {
             return new NodeClock(clocks, PersistedClock.NONE, 0, isMember, kept -> {});
         }

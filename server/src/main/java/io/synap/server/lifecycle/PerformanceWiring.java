@@ -1,15 +1,15 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.account.SecretFile;
 import io.synap.server.config.PerformanceConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.DataNode;
-import io.synap.server.performance.PerformanceMonitor;
-import io.synap.server.sentry.SentryDsn;
-import io.synap.server.sentry.SentryReporter;
-import io.synap.server.telemetry.PerformanceMetrics;
-import io.synap.server.telemetry.ServerPerformanceProbe;
-import io.synap.server.telemetry.Telemetry;
+import io.synap.server.core.account.SecretFile;
+import io.synap.server.core.metrics.PerformanceMetrics;
+import io.synap.server.core.metrics.ServerPerformanceProbe;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.core.sentry.SentryDsn;
+import io.synap.server.core.sentry.SentryReporter;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;

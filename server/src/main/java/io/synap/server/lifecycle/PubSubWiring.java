@@ -1,16 +1,16 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.call.pubsub.SlowSubscriberLimits;
 import io.synap.server.config.PubSubConfig;
 import io.synap.server.config.SlowConsumer;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.pubsub.MessageDropReason;
-import io.synap.server.pubsub.PubSubService;
-import io.synap.server.pubsub.PubSubLimits;
-import io.synap.server.pubsub.PubSubMeter;
-import io.synap.server.telemetry.ChannelCounters;
-import io.synap.server.telemetry.PubSubGauges;
-import io.synap.server.telemetry.Telemetry;
+import io.synap.server.core.metrics.ChannelCounters;
+import io.synap.server.core.metrics.PubSubGauges;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.data.pubsub.MessageDropReason;
+import io.synap.server.data.pubsub.PubSubLimits;
+import io.synap.server.data.pubsub.PubSubMeter;
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.pubsub.SlowSubscriberLimits;
 import java.time.Clock;
 import java.util.function.ObjIntConsumer;
 import java.util.function.ObjLongConsumer;

@@ -1,14 +1,14 @@
 package io.synap.server.lifecycle;
 
-import io.synap.replication.shipping.ReplicationLag;
-import io.synap.replication.shipping.PrimaryStatus;
-import io.synap.replication.shipping.ReplicaStatus;
-import io.synap.replication.shipping.ReplicaRegistry;
-import io.synap.server.node.ReplicationRole;
-import io.synap.server.replica.ReplicationService;
-import io.synap.server.replica.ReplicationState;
-import io.synap.server.telemetry.MetricFamilies;
-import io.synap.server.telemetry.MetricSource;
+import io.synap.replication.replica.PrimaryStatus;
+import io.synap.replication.replica.ReplicaRegistry;
+import io.synap.replication.replica.ReplicaStatus;
+import io.synap.replication.replica.ReplicationLag;
+import io.synap.server.cluster.replica.ReplicationService;
+import io.synap.server.cluster.replica.ReplicationState;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.node.ReplicationRole;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
@@ -70,7 +70,12 @@ record ReplicationMetrics(ReplicationService replication) implements MetricSourc
     }
 
     private static void lags(MetricFamilies families, ReplicationState state) {
-        lag(families, state, "operations", "Operations that a connected replica has not applied.", ReplicationLag::operations);
+        lag(
+                families,
+                state,
+                "operations",
+                "Operations that a connected replica has not applied.",
+                ReplicationLag::operations);
         lag(families, state, "bytes", "Size in the log of what a replica has not applied.", ReplicationLag::bytes);
         lag(
                 families,
@@ -81,7 +86,11 @@ record ReplicationMetrics(ReplicationService replication) implements MetricSourc
     }
 
     private static void lag(
-            MetricFamilies families, ReplicationState state, String unit, String help, ToDoubleFunction<ReplicationLag> value) {
+            MetricFamilies families,
+            ReplicationState state,
+            String unit,
+            String help,
+            ToDoubleFunction<ReplicationLag> value) {
         families.gauge("replication_lag_" + unit, help, points -> {
             for (ReplicaStatus each : state.replicas()) {
                 if (each.stage() != ReplicaStatus.Stage.AWAY) {

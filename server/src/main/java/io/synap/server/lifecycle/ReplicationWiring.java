@@ -1,16 +1,16 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.text.FilePaths;
-import io.synap.replication.shipping.ClientPorts;
-import io.synap.replication.shipping.ReplicationSecret;
-import io.synap.server.account.AccountAuthenticator;
-import io.synap.server.account.SecretFile;
+import io.synap.replication.replica.ClientPorts;
+import io.synap.replication.replica.ReplicationSecret;
+import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.ReplicationConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.replica.ReplicationService;
-import io.synap.server.tls.PeerTls;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.account.SecretFile;
+import io.synap.server.core.tls.PeerTls;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
@@ -55,7 +55,8 @@ final class ReplicationWiring {
     /** @throws IOException if the secret cannot be read, or is too short */
     static ReplicationSecret secret(ReplicationConfig config) throws IOException {
         if (config.secretFile().isPresent()) {
-            return new ReplicationSecret(SecretFile.read(FilePaths.of(config.secretFile().get()), SECRET_CHARS_MIN));
+            return new ReplicationSecret(
+                    SecretFile.read(FilePaths.of(config.secretFile().get()), SECRET_CHARS_MIN));
         }
         String variable = System.getenv(ReplicationConfig.SECRET_VARIABLE);
         if (variable != null) {

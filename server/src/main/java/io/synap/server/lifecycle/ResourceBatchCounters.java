@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.telemetry.PerResourceCounters;
-import io.synap.server.telemetry.ResourceStatusLabel;
-import io.synap.server.tracing.RequestSpan;
+import io.synap.server.core.metrics.PerResourceCounters;
+import io.synap.server.core.metrics.ResourceStatusLabel;
+import io.synap.server.core.tracing.RequestSpan;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +34,9 @@ final class ResourceBatchCounters {
      * @param exists whether that queue or room is known to exist
      */
     void count(int operation, ResourceStatusLabel outcome, long name, int nameLength, boolean exists) {
-        int place = name == 0 ? counters.counterIndex(operation) : counters.counterIndex(name, nameLength, operation, exists);
+        int place = name == 0
+                ? counters.counterIndex(operation)
+                : counters.counterIndex(name, nameLength, operation, exists);
         if (done[place]++ == 0) {
             if (touchedCount == touched.length) {
                 touched = Arrays.copyOf(touched, 2 * touchedCount);

@@ -1,21 +1,21 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.command.CommandCatalogue;
-import io.synap.server.limit.LimitHitCounter;
-import io.synap.server.resp.RespCommandMetrics;
-import io.synap.server.telemetry.StreamEventCounters;
-import io.synap.server.telemetry.KvOperationLabel;
-import io.synap.server.telemetry.KvCounters;
-import io.synap.server.telemetry.KvStatusLabel;
-import io.synap.server.telemetry.KvTimer;
-import io.synap.server.telemetry.EventLoopCounters;
-import io.synap.server.telemetry.ResourceMetricFamily;
-import io.synap.server.telemetry.ResourceStatusLabel;
-import io.synap.server.telemetry.RespCounter;
-import io.synap.server.telemetry.Telemetry;
-import io.synap.server.tracing.RequestSpan;
-import io.synap.server.tracing.Tracing;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.metrics.EventLoopCounters;
+import io.synap.server.core.metrics.KvCounters;
+import io.synap.server.core.metrics.KvOperationLabel;
+import io.synap.server.core.metrics.KvStatusLabel;
+import io.synap.server.core.metrics.KvTimer;
+import io.synap.server.core.metrics.ResourceMetricFamily;
+import io.synap.server.core.metrics.ResourceStatusLabel;
+import io.synap.server.core.metrics.RespCounter;
+import io.synap.server.core.metrics.StreamEventCounters;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.core.tracing.Tracing;
+import io.synap.server.transport.resp.RespCommandMetrics;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 

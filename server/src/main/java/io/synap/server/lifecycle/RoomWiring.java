@@ -1,19 +1,19 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.operation.StreamOperation.Settings;
-import io.synap.server.call.stream.RoomSubscriptionContext;
-import io.synap.server.completion.CompletionRoomSettings;
-import io.synap.server.completion.CompletionPublisher;
-import io.synap.server.completion.OperationRequester;
 import io.synap.server.config.CompletionConfig;
 import io.synap.server.config.PresenceConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.presence.PresenceService;
-import io.synap.server.presence.PresenceLimits;
-import io.synap.server.stream.RoomSubscriberCounts;
-import io.synap.server.telemetry.ResourceMetricFamily;
-import io.synap.server.telemetry.Telemetry;
-import io.synap.server.telemetry.TopicMetrics;
+import io.synap.server.core.metrics.ResourceMetricFamily;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.TopicMetrics;
+import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.CompletionRoomSettings;
+import io.synap.server.data.completion.OperationRequester;
+import io.synap.server.data.presence.PresenceLimits;
+import io.synap.server.data.presence.PresenceService;
+import io.synap.server.data.stream.RoomSubscriberCounts;
+import io.synap.server.data.stream.RoomSubscriptionContext;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -38,7 +38,9 @@ record RoomWiring(RoomSubscriptionContext live, CompletionPublisher completions)
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         Settings ofRequesters = settings.ofRooms();
         RoomSubscriptionContext live = new RoomSubscriptionContext(
-                audience, present, name -> OperationRequester.isRoom(name.toArray()) ? ofRequesters : RoomSubscriptionContext.UNBOUNDED);
+                audience,
+                present,
+                name -> OperationRequester.isRoom(name.toArray()) ? ofRequesters : RoomSubscriptionContext.UNBOUNDED);
         telemetry.add(families -> {
             if (present.total() > 0) {
                 families.gauge(

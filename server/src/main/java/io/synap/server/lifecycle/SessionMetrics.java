@@ -3,8 +3,8 @@ package io.synap.server.lifecycle;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.session.IdempotencySessionStore;
 import io.synap.protocol.HashSlots;
-import io.synap.server.telemetry.MetricFamilies;
-import io.synap.server.telemetry.MetricSource;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
 import java.util.function.ToLongFunction;
 
 /** Metrics of client sessions. Stateless. */

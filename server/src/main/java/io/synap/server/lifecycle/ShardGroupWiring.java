@@ -2,29 +2,29 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.account.AccountSync;
-import io.synap.server.account.AccountAuthenticator;
-import io.synap.server.account.TokenSecretSync;
-import io.synap.server.audit.RoomAuditLog;
-import io.synap.server.call.ScatterGatherListing;
-import io.synap.server.call.kv.KeyspaceScatterGather;
-import io.synap.server.call.queue.QueueHandlerRegistry;
-import io.synap.server.call.stream.StreamHandlerRegistry;
-import io.synap.server.call.topic.TopicListScatterGather;
-import io.synap.server.cluster.ClusterSettings;
-import io.synap.server.command.AccessControl;
-import io.synap.server.command.CommandFlag;
-import io.synap.server.command.CommandSpec;
-import io.synap.server.completion.CompletionPublisher;
+import io.synap.server.cluster.membership.ClusterSettings;
+import io.synap.server.cluster.sharding.ClusterStateSync;
+import io.synap.server.cluster.sharding.GroupRpcClient;
+import io.synap.server.cluster.sharding.GroupRpcServer;
 import io.synap.server.config.AuthConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.DataNode;
-import io.synap.server.pubsub.PubSubShardGroupBridge;
-import io.synap.server.pubsub.PubSubService;
-import io.synap.server.script.FunctionLibraryStore;
-import io.synap.server.shards.GroupRpcServer;
-import io.synap.server.shards.GroupRpcClient;
-import io.synap.server.shards.ClusterStateSync;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.account.AccountSync;
+import io.synap.server.core.account.TokenSecretSync;
+import io.synap.server.core.audit.RoomAuditLog;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.CommandFlag;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.dispatch.ScatterGatherListing;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.kv.KeyspaceScatterGather;
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.pubsub.PubSubShardGroupBridge;
+import io.synap.server.data.queue.QueueHandlerRegistry;
+import io.synap.server.data.script.FunctionLibraryStore;
+import io.synap.server.data.stream.StreamHandlerRegistry;
+import io.synap.server.data.topic.TopicListScatterGather;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +52,11 @@ record ShardGroupWiring(
         audit.connect(rpcClient);
         completions.connect(rpcClient);
         KeyspaceScatterGather.serve(rpcClient);
-        for (ScatterGatherListing each : List.of(QueueHandlerRegistry.QUEUES, StreamHandlerRegistry.ROOMS, TopicListScatterGather.TOPICS, TopicListScatterGather.GROUPS)) {
+        for (ScatterGatherListing each : List.of(
+                QueueHandlerRegistry.QUEUES,
+                StreamHandlerRegistry.ROOMS,
+                TopicListScatterGather.TOPICS,
+                TopicListScatterGather.GROUPS)) {
             each.serve(rpcClient);
         }
     }

@@ -2,15 +2,15 @@ package io.synap.server.lifecycle;
 
 import io.synap.engine.StorageEngine;
 import io.synap.replication.NodePersistence;
-import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.LogCapacity;
+import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.SegmentNames;
 import io.synap.replication.snapshot.SnapshotInfo;
-import io.synap.server.logging.Logging;
-import io.synap.server.node.ExpirySweeper;
-import io.synap.server.telemetry.KvGauges;
-import io.synap.server.telemetry.PersistenceGauges;
-import io.synap.server.telemetry.Telemetry;
+import io.synap.server.core.logging.Logging;
+import io.synap.server.core.metrics.KvGauges;
+import io.synap.server.core.metrics.PersistenceGauges;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.node.ExpirySweeper;
 import java.util.List;
 
 /** Registers the gauges of engine and log. Stateless. */

@@ -1,18 +1,18 @@
 package io.synap.server.lifecycle;
 
-import io.synap.engine.StorageEngine;
 import io.synap.engine.Shard;
-import io.synap.engine.stream.StoredStreamEvent;
-import io.synap.engine.stream.SharedConsumerGroup;
-import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.NameFormatter;
-import io.synap.server.stream.RoomSubscriberCounts;
-import io.synap.server.telemetry.MetricFamilies;
-import io.synap.server.telemetry.MetricSource;
-import io.synap.server.telemetry.TopicMetrics;
-import io.synap.server.time.NodeClock;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.metrics.TopicMetrics;
+import io.synap.server.core.time.NodeClock;
+import io.synap.server.data.stream.RoomSubscriberCounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +51,7 @@ final class StreamGauges implements MetricSource {
     /** One group, or several together. */
     private record GroupStats(String group, String room, long lag, long pending, long deadLetters) {
         GroupStats with(GroupStats more) {
-            return new GroupStats(
-                    OTHER, OTHER, lag + more.lag, pending + more.pending, deadLetters + more.deadLetters);
+            return new GroupStats(OTHER, OTHER, lag + more.lag, pending + more.pending, deadLetters + more.deadLetters);
         }
     }
 
@@ -60,7 +59,12 @@ final class StreamGauges implements MetricSource {
      * @param audience the subscribers of rooms
      * @param roomLabels the label of a room's name; several rooms may share one
      */
-    StreamGauges(StorageEngine engine, NodeClock time, RoomSubscriberCounts audience, UnaryOperator<String> roomLabels, int namesMax) {
+    StreamGauges(
+            StorageEngine engine,
+            NodeClock time,
+            RoomSubscriberCounts audience,
+            UnaryOperator<String> roomLabels,
+            int namesMax) {
         this.engine = engine;
         this.time = time;
         this.audience = audience;
@@ -92,7 +96,8 @@ final class StreamGauges implements MetricSource {
             }
         });
         Map<String, Integer> subscribers = new TreeMap<>();
-        audience.forEach((name, count) -> subscribers.merge(roomLabels.apply(NameFormatter.of(name)), count, Integer::sum));
+        audience.forEach(
+                (name, count) -> subscribers.merge(roomLabels.apply(NameFormatter.of(name)), count, Integer::sum));
         families.gauge(
                 "stream_subscribers",
                 "Live subscriptions to a room.",

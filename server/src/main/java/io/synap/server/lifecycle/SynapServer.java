@@ -2,32 +2,32 @@ package io.synap.server.lifecycle;
 
 import io.synap.client.transport.AnswerThread;
 import io.synap.client.transport.Transport;
-import io.synap.replication.consensus.RaftGroupClient;
-import io.synap.replication.shipping.ClientPorts;
-import io.synap.server.account.AccountAuthenticator;
-import io.synap.server.audit.RoomAuditLog;
-import io.synap.server.cluster.ClusterSettings;
-import io.synap.server.command.AccessControl;
+import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.replica.ClientPorts;
+import io.synap.server.cluster.membership.ClusterSettings;
+import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.embedded.EmbeddedEndpoint;
-import io.synap.server.family.CommandServices;
-import io.synap.server.feed.ChangeFeed;
-import io.synap.server.feed.ChangeFeedLimits;
-import io.synap.server.http.HttpApiServer;
-import io.synap.server.logging.Logging;
-import io.synap.server.node.ExpirySweeper;
-import io.synap.server.performance.PerformanceMonitor;
-import io.synap.server.pubsub.PubSubService;
-import io.synap.server.replica.ReplicationService;
-import io.synap.server.resp.RespServer;
-import io.synap.server.telemetry.LogAnalysisMetrics;
-import io.synap.server.telemetry.EventLoopLagMetrics;
-import io.synap.server.telemetry.Telemetry;
-import io.synap.server.tls.PeerTls;
-import io.synap.server.tracing.Tracing;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.audit.RoomAuditLog;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.logging.Logging;
+import io.synap.server.core.metrics.EventLoopLagMetrics;
+import io.synap.server.core.metrics.LogAnalysisMetrics;
+import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.node.ExpirySweeper;
+import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.tracing.Tracing;
+import io.synap.server.data.feed.ChangeFeed;
+import io.synap.server.data.feed.ChangeFeedLimits;
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.transport.embedded.EmbeddedEndpoint;
+import io.synap.server.transport.http.HttpApiServer;
+import io.synap.server.transport.resp.RespServer;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
@@ -92,7 +92,11 @@ public final class SynapServer {
     private @Nullable CommandServices services;
 
     private SynapServer(
-            LoadedConfig loaded, TlsWiring tls, TracingWiring tracing, NodeStorage storage, ClusterWiring.Joining joining) {
+            LoadedConfig loaded,
+            TlsWiring tls,
+            TracingWiring tracing,
+            NodeStorage storage,
+            ClusterWiring.Joining joining) {
         this.joining = joining;
         this.live = new LiveSettings(loaded);
         this.tracing = tracing;
@@ -265,7 +269,8 @@ public final class SynapServer {
         // Replicas are told where clients connect.
         copies.start();
         if (group != null) {
-            var all = new ShardGroupWiring(config, opened, pubSub, events, rooms.completions(), settings, edge.libraries());
+            var all = new ShardGroupWiring(
+                    config, opened, pubSub, events, rooms.completions(), settings, edge.libraries());
             membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
         }
         tls.watch();

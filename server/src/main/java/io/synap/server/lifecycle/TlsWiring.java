@@ -1,11 +1,11 @@
 package io.synap.server.lifecycle;
 
 import io.synap.server.config.TlsConfig;
-import io.synap.server.telemetry.MetricFamilies;
-import io.synap.server.telemetry.MetricSource;
-import io.synap.server.tls.CertificateReloader;
-import io.synap.server.tls.ListenerTls;
-import io.synap.server.tls.PeerTls;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.tls.CertificateReloader;
+import io.synap.server.core.tls.ListenerTls;
+import io.synap.server.core.tls.PeerTls;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

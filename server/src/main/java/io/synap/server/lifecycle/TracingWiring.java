@@ -1,9 +1,9 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.telemetry.MetricFamilies;
-import io.synap.server.telemetry.MetricSource;
-import io.synap.server.tracing.TraceExport;
-import io.synap.server.tracing.Tracing;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.tracing.TraceExport;
+import io.synap.server.core.tracing.Tracing;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.socket.ListenerStartup;
+import io.synap.server.core.socket.ListenerStartup;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;

@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.telemetry.WebSocketCounters;
-import io.synap.server.websocket.WebSocketMetricsRecorder;
+import io.synap.server.core.metrics.WebSocketCounters;
+import io.synap.server.transport.websocket.WebSocketMetricsRecorder;
 
 /** Counts the WebSockets of one event loop. Confined to that loop. */
 record WebSocketMetricsWiring(WebSocketCounters counters) implements WebSocketMetricsRecorder {

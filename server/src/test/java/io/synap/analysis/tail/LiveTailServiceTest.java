@@ -3,8 +3,8 @@ package io.synap.analysis.tail;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.analysis.records.LogRecordQuery;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
 import io.synap.server.logs.LogServerFixture;

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.store.RawLineBatch;
-import io.synap.analysis.store.WorkerControlEvent;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.LogRecord;
-import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.store.LogSourceProgress;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.RawLineBatch;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.WorkerControlEvent;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.error.ClientFault;
@@ -190,7 +190,8 @@ class ProjectLogConsumerTest {
                 .map(days -> RawLogLine.of(now.plus(Duration.ofDays(days)) + " INFO the job has run"))
                 .toList();
         for (boolean fromFile : List.of(false, true)) {
-            RawLineBatch batch = new RawLineBatch(fromFile ? "file" : "live", ZoneOffset.UTC, "", false, fromFile, Map.of(), lines);
+            RawLineBatch batch =
+                    new RawLineBatch(fromFile ? "file" : "live", ZoneOffset.UTC, "", false, fromFile, Map.of(), lines);
             var _ = rooms.append(List.of(batch.toEvent()), false);
         }
         finish(consumer(MEMORY));
@@ -209,7 +210,8 @@ class ProjectLogConsumerTest {
                 .toList();
         for (int i = 0; i < 50; i++) {
             var _ = rooms.append(
-                    List.of(new RawLineBatch("s" + i, ZoneOffset.UTC, "", false, false, Map.of(), lines).toEvent()), false);
+                    List.of(new RawLineBatch("s" + i, ZoneOffset.UTC, "", false, false, Map.of(), lines).toEvent()),
+                    false);
         }
         ProjectLogConsumer consumer = consumer(2 << 20);
         finish(consumer);

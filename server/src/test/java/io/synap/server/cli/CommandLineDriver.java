@@ -1,8 +1,8 @@
 package io.synap.server.cli;
 
 import io.synap.cli.ClientCommands;
-import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.ClientConnectionCache;
+import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.TerminalInfo;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -111,7 +111,7 @@ final class NonDefaultSettings {
 
     private static void putLogging(Map<String, String> others) {
         others.put("logging.level", "debug");
-        others.put("logging.levels", "{io.synap.server.http: debug, io.vertx: error}");
+        others.put("logging.levels", "{io.synap.server.transport.http: debug, io.vertx: error}");
         others.put("logging.format", "text");
         others.put("logging.output", "file");
         others.put("logging.file", "/var/log/synap/synap.log");

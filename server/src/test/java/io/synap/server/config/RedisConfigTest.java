@@ -72,7 +72,7 @@ class RedisConfigTest {
         "loglevel, verbose, verbose",
         "loglevel, warning, warning",
         "loglevel, nothing, nothing",
-        "logging.levels, {io.synap.server.http: debug}, {io.synap.server.http: 'debug'}",
+        "logging.levels, {io.synap.server.transport.http: debug}, {io.synap.server.transport.http: 'debug'}",
         "databases, 16, 16"
     })
     void settingIsReadBack(String name, String value, String readBack) {
@@ -104,7 +104,7 @@ class RedisConfigTest {
                 "loglevel | info | argument(s) must be one of the following:"
                         + " nothing, warning, notice, verbose, debug",
                 "logging.levels | {io.synap: verbose} | argument must be a mapping of packages to"
-                        + " error, warn, info, debug, trace, such as {io.synap.server.http: debug}",
+                        + " error, warn, info, debug, trace, such as {io.synap.server.transport.http: debug}",
                 "appendonly | no | can't set immutable config",
                 "port | 1 | can't set immutable config"
             })

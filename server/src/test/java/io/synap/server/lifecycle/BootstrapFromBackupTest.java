@@ -8,7 +8,7 @@ import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.ReplicationRole;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.process.RespClient;
 import java.io.Closeable;
 import java.io.IOException;
@@ -33,7 +33,11 @@ final class BootstrapFromBackupTest {
         Backup.create(folder.resolve("single"), new DiskFileStore(), folder.resolve("backup"));
         long lost = publish("single");
         Restore.restore(
-                folder.resolve("backup"), folder.resolve("founder"), new DiskFileStore(), Clock.systemUTC(), new Random(1));
+                folder.resolve("backup"),
+                folder.resolve("founder"),
+                new DiskFileStore(),
+                Clock.systemUTC(),
+                new Random(1));
         int port = TestPorts.free();
 
         long next = publish(

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
 import io.synap.server.logs.LogServerFixture;
-import io.synap.server.mcp.McpClient;
+import io.synap.server.transport.mcp.McpClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,8 @@ final class CancelledToolTest {
         Eventually.until(() -> server.server().storage().node().waiters().count(shard) == count);
     }
 
-    private static CompletableFuture<LogServerFixture.Answer> waitingReceive(LogServerFixture server, McpClient client) {
+    private static CompletableFuture<LogServerFixture.Answer> waitingReceive(
+            LogServerFixture server, McpClient client) {
         awaitWaiters(server, 0);
         CompletableFuture<LogServerFixture.Answer> answer = client.send(
                 "tools/call", Map.of("name", "queue_receive", "arguments", Map.of("queue", QUEUE, "wait_ms", 300_000)));

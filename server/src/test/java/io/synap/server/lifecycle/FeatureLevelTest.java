@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.synap.server.Eventually;
 import io.synap.server.DelayedQuorum;
-import io.synap.server.account.RecordAccountStore;
-import io.synap.server.node.FeatureLevel;
+import io.synap.server.Eventually;
+import io.synap.server.core.account.RecordAccountStore;
+import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

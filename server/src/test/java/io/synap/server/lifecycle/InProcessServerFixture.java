@@ -29,8 +29,10 @@ public final class InProcessServerFixture implements AutoCloseable {
     }
 
     InProcessServerFixture(Start first, Path data, String... settings) throws IOException {
-        List<String> all = new ArrayList<>(
-                List.of("http.port=" + TestPorts.free(), "resp.port=" + TestPorts.free(), "replication.port=" + TestPorts.free()));
+        List<String> all = new ArrayList<>(List.of(
+                "http.port=" + TestPorts.free(),
+                "resp.port=" + TestPorts.free(),
+                "replication.port=" + TestPorts.free()));
         all.add("persistence.dir=" + data);
         all.add("replication.name=" + data.getFileName());
         all.addAll(List.of(settings));

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.node.FeatureLevel;
-import io.synap.server.node.DataNode;
-import io.synap.server.node.ReplicationRole;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.URI;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.analysis.store.LogAnalysisCounters;
-import io.synap.server.Eventually;
 import io.synap.server.DelayedQuorum;
+import io.synap.server.Eventually;
 import io.synap.server.logs.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -50,7 +50,8 @@ class LogLifecycleTest {
     void aReplicaReadsAndTakesOverWhenItIsPromoted() throws IOException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no write waits for replicas");
         try (LogServerFixture primary = start("primary", "logs.worker_threads=0");
-                InProcessServerFixture replica = new InProcessServerFixture(folder.resolve("replica"), "resp.enabled=false")) {
+                InProcessServerFixture replica =
+                        new InProcessServerFixture(folder.resolve("replica"), "resp.enabled=false")) {
             int port = primary.get("/api/v1/replication").ok().path("port").asInt();
             var _ = primary.post("/api/v1/projects", "{\"id\":\"a\"}").ok();
             assertThat(primary.post(LINES + "?replicas=1&replicas_timeout_ms=1", "one\n")

@@ -10,7 +10,7 @@ import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.ReplicationRole;
+import io.synap.server.core.node.ReplicationRole;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -160,8 +160,9 @@ final class MemberDivergenceTest {
 
         flipBits(different);
 
-        Eventually.until(
-                () -> storage(different) != before && storage(different).replicatedLog() != null && isLike(different, leader));
+        Eventually.until(() -> storage(different) != before
+                && storage(different).replicatedLog() != null
+                && isLike(different, leader));
         assertThat(server(leader).redis("SET", "later", "value")).isEqualTo("OK");
         Eventually.until(() -> isLike(different, leader));
         assertThat(storage(names.getLast())).isSameAs(same);

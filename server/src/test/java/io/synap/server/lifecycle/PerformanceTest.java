@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.core.sentry.FakeSentry;
 import io.synap.server.process.RespClient;
-import io.synap.server.sentry.FakeSentry;
-import io.synap.server.shards.JsonWebSocketClient;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.StorageEngine;
 import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;

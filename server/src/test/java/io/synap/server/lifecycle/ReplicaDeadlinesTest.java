@@ -61,7 +61,8 @@ class ReplicaDeadlinesTest {
         Path data = Files.createDirectories(folder.resolve("one"));
         new PersistedClock("", 0, -HOUR).write(new DiskFileStore(), data);
         Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(skewMillis));
-        InProcessServerFixture primary = new InProcessServerFixture(config -> SynapServer.start(config, clock), data, SMALL_FILES);
+        InProcessServerFixture primary =
+                new InProcessServerFixture(config -> SynapServer.start(config, clock), data, SMALL_FILES);
         primary.redis("SET", "key", "1", "EX", "600");
         primary.redis("HSET", "hash", "field", "1");
         primary.redis("EXPIRE", "hash", "600");
@@ -72,8 +73,8 @@ class ReplicaDeadlinesTest {
     }
 
     private InProcessServerFixture replicaOf(InProcessServerFixture primary) throws IOException {
-        InProcessServerFixture replica =
-                new InProcessServerFixture(folder.resolve("two"), SMALL_FILES, "replication.follow=" + primary.address());
+        InProcessServerFixture replica = new InProcessServerFixture(
+                folder.resolve("two"), SMALL_FILES, "replication.follow=" + primary.address());
         replica.awaitCopyOf(primary);
         return replica;
     }

@@ -230,7 +230,8 @@ class ReplicationServerTest {
                 .asText()
                 .equals(name));
         two.awaitCopyOf(one);
-        try (InProcessServerFixture other = new InProcessServerFixture(folder.resolve("other"), "replication.name=two")) {
+        try (InProcessServerFixture other =
+                new InProcessServerFixture(folder.resolve("other"), "replication.name=two")) {
             assertThat(refusal(other, one.address())).contains("another replica has the name two");
         }
     }
@@ -255,7 +256,8 @@ class ReplicationServerTest {
     @Test
     void aServerStartsWithoutItsPortForReplicas() throws IOException {
         String taken = one.address().replaceFirst(".*:", "");
-        try (InProcessServerFixture third = new InProcessServerFixture(folder.resolve("third"), "replication.port=" + taken)) {
+        try (InProcessServerFixture third =
+                new InProcessServerFixture(folder.resolve("third"), "replication.port=" + taken)) {
             assertThat(third.redis("SET", "a", "1")).isEqualTo("OK");
             assertThat(refusal(two, "127.0.0.1:" + third.respPort())).contains("it accepts no replicas");
         }
@@ -293,9 +295,11 @@ class ReplicationServerTest {
     @Test
     void aServerWithAccountsOrWithoutALogSaysWhyItRefusesReplicas() throws IOException {
         Path key = Files.writeString(folder.resolve("key"), "key-of-the-administrator");
-        try (InProcessServerFixture guarded = new InProcessServerFixture(folder.resolve("guarded"), "auth.admin_key_file=" + key);
+        try (InProcessServerFixture guarded =
+                        new InProcessServerFixture(folder.resolve("guarded"), "auth.admin_key_file=" + key);
                 RespClient administrator = new RespClient(guarded.respPort());
-                InProcessServerFixture memory = new InProcessServerFixture(folder.resolve("memory"), "persistence.enabled=false")) {
+                InProcessServerFixture memory =
+                        new InProcessServerFixture(folder.resolve("memory"), "persistence.enabled=false")) {
             assertThat(administrator.call("AUTH", "key-of-the-administrator")).isEqualTo("OK");
 
             assertThat(refusal(two, "127.0.0.1:" + administrator.call("REPLCONF", "SYNAP-PORT")))

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
+import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.process.RespClient.ErrorReply;
-import io.synap.server.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -42,7 +42,8 @@ class ReplicationTlsTest {
         authority.issue("replica", DAYS);
     }
 
-    private InProcessServerFixture start(String name, TestCertificateAuthority issuer, String... settings) throws IOException {
+    private InProcessServerFixture start(String name, TestCertificateAuthority issuer, String... settings)
+            throws IOException {
         List<String> all = new ArrayList<>(List.of(
                 "tls.replication=true",
                 "tls.certificate=" + issuer.file(name + ".crt"),
@@ -52,7 +53,8 @@ class ReplicationTlsTest {
         return new InProcessServerFixture(folder.resolve("data-" + name), all.toArray(String[]::new));
     }
 
-    private static @Nullable Object follow(InProcessServerFixture replica, String host, InProcessServerFixture primary) {
+    private static @Nullable Object follow(
+            InProcessServerFixture replica, String host, InProcessServerFixture primary) {
         return replica.redis("REPLICAOF", host, primary.address().replaceFirst(".*:", ""));
     }
 

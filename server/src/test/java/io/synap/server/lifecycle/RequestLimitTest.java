@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
-import io.synap.server.command.CommandCatalogue;
-import io.synap.server.command.CommandSpec;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.quota.RateLimitClass;
 import io.synap.server.process.RespClient;
-import io.synap.server.quota.RateLimitClass;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.net.URI;

@@ -19,12 +19,12 @@ import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.replication.log.RecordBuilder;
 import io.synap.server.Eventually;
-import io.synap.server.command.CommandCatalogue;
-import io.synap.server.command.CommandSpec;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.DataNode;
-import io.synap.server.node.OperationBatch;
-import io.synap.server.node.ReplicationRole;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.OperationBatch;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.process.RespClient;
 import java.io.Closeable;
 import java.io.IOException;
@@ -121,7 +121,8 @@ final class ServerRoleTest {
         List<String> wrong = new ArrayList<>();
         SynapServer server = startLoading();
         try (Closeable _ = server::close) {
-            for (ReplicationRole role : List.of(ReplicationRole.LOADING, ReplicationRole.REPLICA, ReplicationRole.PRIMARY)) {
+            for (ReplicationRole role :
+                    List.of(ReplicationRole.LOADING, ReplicationRole.REPLICA, ReplicationRole.PRIMARY)) {
                 if (role != ReplicationRole.LOADING) {
                     server.storage().node().become(role);
                 }

@@ -1,17 +1,17 @@
 package io.synap.server.lifecycle;
 
-import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.OperationLog;
-import io.synap.server.TempDirectories;
+import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.DelayedQuorum;
-import io.synap.server.call.logs.LogAnalysisService;
-import io.synap.server.command.AccessControl;
+import io.synap.server.TempDirectories;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.node.FeatureLevel;
-import io.synap.server.node.DataNode;
-import io.synap.server.node.ReplicationRole;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.lifecycle.extension.LogAnalysisService;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;

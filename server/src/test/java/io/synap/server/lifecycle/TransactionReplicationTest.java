@@ -118,7 +118,8 @@ class TransactionReplicationTest {
         }
     }
 
-    private static void writeAndRead(InProcessServerFixture primary, InProcessServerFixture replica) throws IOException {
+    private static void writeAndRead(InProcessServerFixture primary, InProcessServerFixture replica)
+            throws IOException {
         try (RespClient writer = new RespClient(primary.respPort());
                 RespClient reader = new RespClient(replica.respPort())) {
             for (int round = 1; round <= ROUNDS; round++) {

@@ -15,7 +15,8 @@ class TransportLifecycleTest {
     @Test
     void aSlowStartHasNoTimeout() throws Exception {
         Promise<Integer> listening = Promise.promise();
-        FutureTask<Integer> start = new FutureTask<>(() -> TransportLifecycle.await(listening.future(), "resp", "localhost", 1));
+        FutureTask<Integer> start =
+                new FutureTask<>(() -> TransportLifecycle.await(listening.future(), "resp", "localhost", 1));
         Thread thread = Thread.ofPlatform().daemon().start(start);
         // With a timeout it would be TIMED_WAITING.
         Eventually.until(() -> thread.getState() == Thread.State.WAITING);

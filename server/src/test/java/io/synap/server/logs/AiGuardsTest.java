@@ -9,10 +9,10 @@ import io.synap.analysis.notification.OutboundTransport;
 import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.server.Eventually;
-import io.synap.server.account.SteppedClock;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.core.account.SteppedClock;
+import io.synap.server.core.metrics.LogAnalysisMetrics;
 import io.synap.server.lifecycle.LogAnalysisWiring;
-import io.synap.server.telemetry.LogAnalysisMetrics;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -82,7 +82,8 @@ class AiGuardsTest {
         }
     }
 
-    private static Function<OutboundTransport.Receiver, CompletableFuture<?>> reply(int status, String wait, String body) {
+    private static Function<OutboundTransport.Receiver, CompletableFuture<?>> reply(
+            int status, String wait, String body) {
         return to -> {
             to.head(status, Map.of("retry-after", wait));
             to.body(body.getBytes(UTF_8));
@@ -113,7 +114,8 @@ class AiGuardsTest {
     }
 
     private AiGateway.Answer ask(String id, String question, BooleanSupplier isGone) throws IOException {
-        return ai.generate(id, "", List.of(AiGateway.Message.user(question)), new AiGateway.Options(100, false, isGone), _ -> {});
+        return ai.generate(
+                id, "", List.of(AiGateway.Message.user(question)), new AiGateway.Options(100, false, isGone), _ -> {});
     }
 
     private AiGateway.Answer ask(String question) throws IOException {

@@ -3,7 +3,7 @@ package io.synap.server.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.account.SteppedClock;
+import io.synap.server.core.account.SteppedClock;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -32,8 +32,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 @Timeout(120)
 class AiProvidersTest {
     private static final String TYPES = "io.synap.server.logs.FakeAiProvider#TYPES";
-    private static final List<AiGateway.Message> TURNS =
-            List.of(AiGateway.Message.user("Why?"), AiGateway.Message.assistant("Disk."), AiGateway.Message.user("Which?"));
+    private static final List<AiGateway.Message> TURNS = List.of(
+            AiGateway.Message.user("Why?"), AiGateway.Message.assistant("Disk."), AiGateway.Message.user("Which?"));
 
     private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
@@ -89,7 +89,8 @@ class AiProvidersTest {
         });
         assertThat(pieces).containsExactly("The disk", " /d\u00e4ta \ud83d\ude00\n");
         assertThat(answer)
-                .isEqualTo(new AiGateway.Answer(String.join("", pieces), type, model.name(), 20, 7, null, false, false));
+                .isEqualTo(
+                        new AiGateway.Answer(String.join("", pieces), type, model.name(), 20, 7, null, false, false));
         Call call = model.calls().getFirst();
         assertThat(call.path()).isEqualTo(target.replace("/M", "/" + model.name()));
         assertThat(call.headers())
@@ -292,7 +293,9 @@ class AiProvidersTest {
         use(type)
                 .fail(
                         200,
-                        AiStreamEventSamples.start(type) + AiStreamEventSamples.text(type, "It") + AiStreamEventSamples.end(type, true));
+                        AiStreamEventSamples.start(type)
+                                + AiStreamEventSamples.text(type, "It")
+                                + AiStreamEventSamples.end(type, true));
         assertThat(ask(pieces::add).truncated()).isTrue();
         assertThat(ask(pieces::add).text()).isEqualTo("OK");
     }

@@ -13,7 +13,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.RoomInfo;
 import io.synap.server.Eventually;
-import io.synap.server.tls.TestCertificateAuthority;
+import io.synap.server.core.tls.TestCertificateAuthority;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;

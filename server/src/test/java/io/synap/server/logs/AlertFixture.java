@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.LogAnalysis;
-import io.synap.analysis.store.WorkerControlEvent;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.store.WorkerControlEvent;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
-import io.synap.server.account.SteppedClock;
+import io.synap.server.core.account.SteppedClock;
 import io.synap.server.lifecycle.TestServer;
 import java.time.Duration;
 import java.util.List;

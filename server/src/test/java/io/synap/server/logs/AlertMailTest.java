@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.tls.TestCertificateAuthority;
+import io.synap.server.core.tls.TestCertificateAuthority;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

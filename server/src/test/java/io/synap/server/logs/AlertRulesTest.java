@@ -338,7 +338,8 @@ class AlertRulesTest {
         project.pass(20);
         assertThat(project.notifications())
                 .extracting(each -> each.path("id"))
-                .containsExactly(SnakeCaseJson.read(decided.value(), JsonNode.class).at("/outbox/id"));
+                .containsExactly(
+                        SnakeCaseJson.read(decided.value(), JsonNode.class).at("/outbox/id"));
         assertThat(project.get("/history").path("data")).hasSize(1);
     }
 

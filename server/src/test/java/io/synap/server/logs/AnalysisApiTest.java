@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.duration.BottleneckDetector;
 import io.synap.analysis.report.AnalysisId;
 import io.synap.analysis.report.AnalysisStatusEvent;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.Trim;
@@ -91,7 +91,8 @@ class AnalysisApiTest {
                 .path("quality");
         assertThat(quality.path("confidence")).isEqualTo(result.at("/patterns/1/confidence"));
         assertThat(quality.path("score").asDouble())
-                .isEqualTo(BottleneckDetector.rounded((1 + quality.path("confidence").asDouble()) / 2));
+                .isEqualTo(BottleneckDetector.rounded(
+                        (1 + quality.path("confidence").asDouble()) / 2));
     }
 
     @Test
@@ -132,7 +133,8 @@ class AnalysisApiTest {
 
     @Test
     void aCorrectionCountsAfterItsPatternIsMergedIntoAnother() {
-        JsonNode patterns = analyses.of(AnalysisFixture.log(3, i -> i == 0 ? "ERROR export broke" : "ERROR the cart is gone"))
+        JsonNode patterns = analyses.of(
+                        AnalysisFixture.log(3, i -> i == 0 ? "ERROR export broke" : "ERROR the cart is gone"))
                 .at("/result/patterns");
         String cart = patterns.at("/0/pattern_id").asText();
         String export = patterns.at("/1/pattern_id").asText();

@@ -81,7 +81,8 @@ class AnalysisContextTest {
             assertThat(column(pages, "problems", "pattern_id"))
                     .hasSizeGreaterThan(10)
                     .doesNotHaveDuplicates();
-            assertThat(pages.getFirst().at("/data/analysis").asText()).matches(LargeProjectFixtures.wide() + "-\\d+-\\w{8}");
+            assertThat(pages.getFirst().at("/data/analysis").asText())
+                    .matches(LargeProjectFixtures.wide() + "-\\d+-\\w{8}");
         }
     }
 
@@ -114,7 +115,9 @@ class AnalysisContextTest {
         assertThat(context(analyses.project(), "minimal", null).path("advice").asText())
                 .contains("no records");
 
-        server.post(analyses.path("/files?wait=true"), AnalysisFixture.log(9, i -> i == 4 ? "ERROR disk full" : "INFO fine"))
+        server.post(
+                        analyses.path("/files?wait=true"),
+                        AnalysisFixture.log(9, i -> i == 4 ? "ERROR disk full" : "INFO fine"))
                 .ok();
         JsonNode context = context(analyses.project(), "minimal", null);
 
@@ -139,8 +142,9 @@ class AnalysisContextTest {
         assertThat(get(project, "tier=huge").text()).contains("minimal, standard or full");
         assertThat(get(project, "analysis=nothing").code()).isEqualTo("ANALYSIS_NOT_FOUND");
         assertThat(get("absent", "").code()).isEqualTo("PROJECT_NOT_FOUND");
-        String foreign =
-                context(LargeProjectFixtures.wide(), "minimal", null).path("cursor").asText();
+        String foreign = context(LargeProjectFixtures.wide(), "minimal", null)
+                .path("cursor")
+                .asText();
         assertThat(get(project, "tier=minimal&cursor=" + foreign).code()).isEqualTo("ANALYSIS_NOT_FOUND");
     }
 }

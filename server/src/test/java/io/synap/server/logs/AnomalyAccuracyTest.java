@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.parse.LogEntryLevel;
-import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.records.FilteredRecordScan;
+import io.synap.analysis.records.LogRecordQuery.Found;
 import io.synap.analysis.store.SnakeCaseJson;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +57,8 @@ class AnomalyAccuracyTest {
                         path + "/files?name=bgl&wait=true",
                         lines.stream().map(line -> line.split(" ", 2)[1]).collect(Collectors.joining("\n")))
                 .ok();
-        new FilteredRecordScan(server.store(), project, SnakeCaseJson.MAPPER.createObjectNode()).forEach(records::add, share -> true);
+        new FilteredRecordScan(server.store(), project, SnakeCaseJson.MAPPER.createObjectNode())
+                .forEach(records::add, share -> true);
         assertThat(records).hasSameSizeAs(lines);
         alerts = IntStream.range(0, lines.size())
                 .filter(i -> !lines.get(i).startsWith("- "))

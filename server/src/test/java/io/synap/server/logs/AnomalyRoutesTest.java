@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.anomaly.AnomalyFinding;
-import io.synap.analysis.anomaly.RecentAnomalyDetector;
 import io.synap.analysis.anomaly.AnomalySensitivity;
+import io.synap.analysis.anomaly.RecentAnomalyDetector;
 import io.synap.server.Eventually;
-import io.synap.server.account.SteppedClock;
+import io.synap.server.core.account.SteppedClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -88,8 +88,8 @@ class AnomalyRoutesTest {
     void recentAnomaliesComeFromTheStoredCounts() {
         uploadOrders(Instant.now().minus(1, ChronoUnit.HOURS));
 
-        List<AnomalyFinding> found =
-                RecentAnomalyDetector.recent(server.store(), project, Duration.ofMinutes(10), AnomalySensitivity.MEDIUM);
+        List<AnomalyFinding> found = RecentAnomalyDetector.recent(
+                server.store(), project, Duration.ofMinutes(10), AnomalySensitivity.MEDIUM);
         assertThat(found)
                 .filteredOn(each -> each.kind() == AnomalyFinding.Kind.NEW_PATTERN)
                 .singleElement()

@@ -4,7 +4,7 @@ import static io.synap.server.logs.AssistantFixture.said;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.portion.LlmTokenEstimator;
+import io.synap.analysis.tokenbudget.LlmTokenEstimator;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.URI;
@@ -128,7 +128,9 @@ final class AssistantTest {
 
         SERVER.delete(shop.analyses().path("?hard=true")).ok();
         assertThat(shop.post("/explain", "preview", true).code()).isEqualTo("PROJECT_NOT_FOUND");
-        SERVER.post("/api/v1/projects", AssistantFixture.body("id", shop.analyses().project()))
+        SERVER.post(
+                        "/api/v1/projects",
+                        AssistantFixture.body("id", shop.analyses().project()))
                 .ok();
         assertThat(shop.explain("preview", true).toString()).doesNotContain("another failure");
         assertThat(text(shop.explain())).contains("no completed analysis", "has no AI provider");

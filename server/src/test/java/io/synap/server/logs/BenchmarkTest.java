@@ -93,7 +93,8 @@ class BenchmarkTest {
             server.client().queues().blocking().create("{logs}:benchmark:" + id);
             server.client().rooms().blocking().create("{logs}:benchmark:" + id);
             JsonNode running = run.<ObjectNode>deepCopy().put("status", "running");
-            new MetadataStore(server.client()).put(new MetadataStore.Kind<>("benchmark", JsonNode.class), "", id, running);
+            new MetadataStore(server.client())
+                    .put(new MetadataStore.Kind<>("benchmark", JsonNode.class), "", id, running);
         }
         try (LogServerFixture server = LogServerFixture.start(stored)) {
             assertThat(ended(server).path("error").asText()).contains("stopped");

@@ -145,12 +145,14 @@ class CommandTraitsTest {
     void everySiteMayLeadToAPublicRouteAndNoneMayReadIt() {
         PUBLIC.answers(
                 server,
-                request -> LogCommandReply.of(Map.of("form", new String(request.body().readAllBytes(), US_ASCII))));
+                request -> LogCommandReply.of(
+                        Map.of("form", new String(request.body().readAllBytes(), US_ASCII))));
         for (String origin : List.of("null", "https://mail.example")) {
             String[] form = {
                 "Origin", origin, "Sec-Fetch-Site", "cross-site", "Content-Type", "application/x-www-form-urlencoded"
             };
-            LogServerFixture.Answer answer = server.post(PUBLIC.path() + "?utm_source=mail&project=b", "password=a", form);
+            LogServerFixture.Answer answer =
+                    server.post(PUBLIC.path() + "?utm_source=mail&project=b", "password=a", form);
             assertThat(answer.ok().path("form").asText()).isEqualTo("password=a");
             assertThat(answer.header("access-control-allow-origin")).isEmpty();
             assertThat(server.post("/api/v1/projects", "{}", form).code()).isEqualTo("ORIGIN_REFUSED");

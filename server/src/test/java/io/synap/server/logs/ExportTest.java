@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.analysis.export.ReportExporter;
 import io.synap.analysis.export.ExportFormat;
+import io.synap.analysis.export.ReportExporter;
 import io.synap.analysis.knowledge.KnowledgeSuggester;
 import io.synap.analysis.meaning.LexicalEmbeddingEncoder;
 import io.synap.analysis.parse.ParsedLogEntry;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.LogRecord;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.Trim;
@@ -353,7 +353,8 @@ class ExportTest {
         breaking.start();
         try {
             Path file = Files.writeString(folder.resolve("a.csv"), "earlier");
-            CommandLineDriver typed = new CommandLineDriver(breaking.getAddress().getPort());
+            CommandLineDriver typed =
+                    new CommandLineDriver(breaking.getAddress().getPort());
             assertThat(typed.printed("logs export shop " + file, "")).contains("CONNECTION_LOST", "exit ");
             assertThat(file).hasContent("earlier");
             assertThat(folder.toFile().list()).containsExactly("a.csv");

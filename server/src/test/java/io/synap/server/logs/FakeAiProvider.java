@@ -173,7 +173,8 @@ public final class FakeAiProvider {
                 String[] parts = line.split(": ", 2);
                 headers.put(parts[0].toLowerCase(Locale.ROOT), parts[1]);
             }
-            JsonNode body = SnakeCaseJson.read(in.readNBytes(Integer.parseInt(headers.get("content-length"))), JsonNode.class);
+            JsonNode body =
+                    SnakeCaseJson.read(in.readNBytes(Integer.parseInt(headers.get("content-length"))), JsonNode.class);
             Call call = new Call(target[0].substring(1), target[1], headers, body, socket);
             Model model = model(body.path("model").asText(call.path.replaceAll("/models/|:.*", "")));
             Script script = model.scripts.poll();

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.LogAnalysis;
 import io.synap.analysis.job.JobService;
-import io.synap.analysis.store.StorageBudget;
 import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.analysis.store.StorageBudget;
 import io.synap.analysis.worker.LogMiningWorker;
 import io.synap.server.Eventually;
+import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.limit.LimitHitCounter;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -61,7 +61,8 @@ class FullMemoryTest {
             jobs.start();
             Eventually.untilAskingRarely(
                     () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
-            try (var _ = new LogMiningWorker(server.client(), 1, 8 << 20, StorageBudget.UNKNOWN, new LogAnalysisCounters())) {
+            try (var _ = new LogMiningWorker(
+                    server.client(), 1, 8 << 20, StorageBudget.UNKNOWN, new LogAnalysisCounters())) {
                 Eventually.until(() -> server.store().rooms(project).backlog().length() == 0);
             }
             assertThat(server.store().rooms(project).checkpoint().lines()).isEqualTo(200);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.store.ProjectRooms;
 import io.synap.server.Eventually;
-import io.synap.server.account.SteppedClock;
+import io.synap.server.core.account.SteppedClock;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -156,7 +156,10 @@ class IndexRecoveryTest {
         }
         Files.move(index("data"), folder.resolve("unused"));
         try (LogServerFixture server = start("data", "0")) {
-            assertThat(new SearchFixture(server, id).await(2).path("rebuilt_reason").asText())
+            assertThat(new SearchFixture(server, id)
+                            .await(2)
+                            .path("rebuilt_reason")
+                            .asText())
                     .contains("missing");
         }
     }

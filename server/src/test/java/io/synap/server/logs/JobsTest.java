@@ -242,7 +242,9 @@ class JobsTest {
         List<Object> connected = new CopyOnWriteArrayList<>();
         // A resolver and a client that open no socket.
         OutboundTransport outboundTransport = (OutboundTransport) Proxy.newProxyInstance(
-                OutboundTransport.class.getClassLoader(), new Class<?>[] {OutboundTransport.class}, (_, method, arguments) -> {
+                OutboundTransport.class.getClassLoader(),
+                new Class<?>[] {OutboundTransport.class},
+                (_, method, arguments) -> {
                     if (method.getName().equals("resolve")) {
                         return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(address.get())));
                     }
@@ -250,7 +252,11 @@ class JobsTest {
                     return CompletableFuture.completedFuture(204);
                 });
         JobService service = TestServer.logs(SERVER.server()).analysis().jobs();
-        JobService own = new JobService(SERVER.store(), outboundTransport, (_, _, _, _, _) -> {}, new JobService.Parts(Map::of, (_, _) -> false));
+        JobService own = new JobService(
+                SERVER.store(),
+                outboundTransport,
+                (_, _, _, _, _) -> {},
+                new JobService.Parts(Map::of, (_, _) -> false));
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");
         try {

@@ -62,6 +62,7 @@ record KnowledgeBaseFixture(LogServerFixture server, String project, String key)
     }
 
     private JsonNode post(String path, Object body) {
-        return send("POST " + path, SnakeCaseJson.MAPPER.valueToTree(body).toString()).ok();
+        return send("POST " + path, SnakeCaseJson.MAPPER.valueToTree(body).toString())
+                .ok();
     }
 }

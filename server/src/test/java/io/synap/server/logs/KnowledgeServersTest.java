@@ -29,7 +29,8 @@ class KnowledgeServersTest {
         JsonNode token = admin.ask(
                         "POST /api/v1/auth/tokens", "{'username':'" + name + "','permissions':" + grant + "}")
                 .ok();
-        return new KnowledgeBaseFixture(admin.server(), "shop", token.path("token").asText());
+        return new KnowledgeBaseFixture(
+                admin.server(), "shop", token.path("token").asText());
     }
 
     @Test

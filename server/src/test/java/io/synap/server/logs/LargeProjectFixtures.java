@@ -20,14 +20,17 @@ public final class LargeProjectFixtures {
     public static final Map<String, Integer> BUDGETS = Map.of("minimal", 800, "standard", 4000, "full", 10_000);
 
     /** Texts of many kinds, of which some have many tokens for their length. */
-    public static final List<String> TEXTS = List.copyOf(TokenEstimateAccuracyTest.texts(3000).values());
+    public static final List<String> TEXTS =
+            List.copyOf(TokenEstimateAccuracyTest.texts(3000).values());
 
     private static final class Many {
-        static final String ID = analysed(LogServerFixture.newId(), AnalysisFixture.log(50_000, LargeProjectFixtures::line));
+        static final String ID =
+                analysed(LogServerFixture.newId(), AnalysisFixture.log(50_000, LargeProjectFixtures::line));
     }
 
     private static final class Wide {
-        static final String ID = analysed((LogServerFixture.newId() + "-" + "x7Q".repeat(21)).substring(0, 64), wideLines());
+        static final String ID =
+                analysed((LogServerFixture.newId() + "-" + "x7Q".repeat(21)).substring(0, 64), wideLines());
     }
 
     private LargeProjectFixtures() {}

@@ -2,8 +2,8 @@ package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.index.SearchCriteria;
 import io.synap.analysis.index.IndexSearch;
+import io.synap.analysis.index.SearchCriteria;
 import io.synap.analysis.store.SnakeCaseJson;
 import java.time.Duration;
 import java.util.ArrayList;

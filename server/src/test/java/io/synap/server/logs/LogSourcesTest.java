@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.analysis.parse.ParsedLogEntry;
 import io.synap.analysis.store.LogRecord;
-import io.synap.analysis.store.ProjectRooms;
 import io.synap.analysis.store.LogSourceDefinition;
+import io.synap.analysis.store.ProjectRooms;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
@@ -163,7 +163,8 @@ class LogSourcesTest {
             }
             assertThat(create("'type':'command','command':'hello'").code()).isEqualTo("LIMIT_REACHED");
 
-            LogSourceDefinition first = own.store().catalogue().list(LogSourceDefinition.KIND).getFirst();
+            LogSourceDefinition first =
+                    own.store().catalogue().list(LogSourceDefinition.KIND).getFirst();
             own.store().catalogue().put(LogSourceDefinition.KIND, "other", first.id(), first.with(true, 0));
 
             assertThat(create("'type':'command','command':'hello'").status()).isEqualTo(201);
@@ -261,7 +262,8 @@ class LogSourcesTest {
             """);
         create("'id':'s','type':'command','command':'script'").ok();
         until(() -> assertThat(entries()).hasSize(2));
-        List<String> bodies = entries().stream().map(ParsedLogEntry::body).sorted().toList();
+        List<String> bodies =
+                entries().stream().map(ParsedLogEntry::body).sorted().toList();
         ProcessHandle child =
                 ProcessHandle.of(Long.parseLong(bodies.getFirst())).orElseThrow();
         assertThat(bodies.getLast()).isEqualTo("variables");

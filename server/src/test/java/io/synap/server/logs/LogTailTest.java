@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.tail.LiveTailService;
 import io.synap.analysis.tail.LiveTailSubscription;
 import io.synap.analysis.tail.TailCursor;
-import io.synap.analysis.tail.LiveTailService;
 import io.synap.client.room.Trim;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.TimingRetries;
 import io.synap.server.Eventually;
+import io.synap.server.TimingRetries;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.client.queue.PurgeScope;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.logs.LogServerFixture.Answer;
-import io.synap.server.node.ReplicationRole;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -66,7 +66,8 @@ class LogsBudgetTest {
 
     @Test
     void largestProjectsLoseTheirOldestRecordsAndAQuietOneNone() {
-        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=8mb", "logs.project_ceilings={capped: 1mb}")) {
+        try (LogServerFixture server =
+                LogServerFixture.start("logs.stored_bytes_max=8mb", "logs.project_ceilings={capped: 1mb}")) {
             String quiet = server.newProject();
             upload(server, quiet, lines(10)).ok();
             long kept = recordBytes(server, quiet);
@@ -186,7 +187,8 @@ class LogsBudgetTest {
     @Test
     void jobsForAHangingWebhookWaitInTheirQueueAndOtherTypesRun() throws IOException {
         try (ServerSocket hanging = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-                LogServerFixture server = LogServerFixture.start("logs.heap_bytes_max=8mb", "jobs.webhook_hosts=[127.0.0.1]")) {
+                LogServerFixture server =
+                        LogServerFixture.start("logs.heap_bytes_max=8mb", "jobs.webhook_hosts=[127.0.0.1]")) {
             server.post(
                             JOBS,
                             "{\"type\":\"t\",\"handler\":\"webhook\",\"concurrency\":16,\"timeout_ms\":600000,"
@@ -212,7 +214,8 @@ class LogsBudgetTest {
     @Tag("ci")
     void unreadExportGivesItsThreadToAProjectThatWaits() throws IOException {
         List<Socket> unread = new ArrayList<>();
-        try (LogServerFixture server = LogServerFixture.start("logs.heap_bytes_max=8mb", "http.idle_timeout_seconds=3600")) {
+        try (LogServerFixture server =
+                LogServerFixture.start("logs.heap_bytes_max=8mb", "http.idle_timeout_seconds=3600")) {
             for (int thread = 0; thread < 4; thread++) {
                 String project = server.newProject();
                 upload(server, project, lines(1).repeat(1500)).ok();
@@ -236,7 +239,8 @@ class LogsBudgetTest {
     @Test
     @Tag("ci")
     void evictionsAndTheCeilingSurviveAFailover(@TempDir Path data) throws IOException {
-        List<LogServerFixture> members = new ArrayList<>(LogServerFixture.cluster(data, 3, "logs.project_bytes_max=1mb"));
+        List<LogServerFixture> members =
+                new ArrayList<>(LogServerFixture.cluster(data, 3, "logs.project_bytes_max=1mb"));
         try {
             LogServerFixture first = leader(members);
             String project = first.newProject();

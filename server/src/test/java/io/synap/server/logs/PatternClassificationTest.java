@@ -30,7 +30,8 @@ class PatternClassificationTest {
 
     private void add(String level, List<String> messages) {
         LogIngester ingester = new LogIngester(server.store(), project, "app", "http");
-        messages.forEach(each -> ingester.add(RawLogLine.of("{\"level\":\"" + level + "\",\"message\":\"" + each + "\"}")));
+        messages.forEach(
+                each -> ingester.add(RawLogLine.of("{\"level\":\"" + level + "\",\"message\":\"" + each + "\"}")));
         assertThat(server.store().rooms(project).awaitCommit(ingester.commit("", true), Duration.ofMinutes(5)))
                 .isTrue();
     }
@@ -99,7 +100,8 @@ class PatternClassificationTest {
         assertThat(list("category=external")).isEmpty();
 
         var _ = server.send("PUT", base + "/classes/rules.yaml", yaml).ok();
-        LogServerFixture.Answer refused = server.send("PUT", base + "/classes/rules.yaml", yaml + "- {id: b, weight: 0}");
+        LogServerFixture.Answer refused =
+                server.send("PUT", base + "/classes/rules.yaml", yaml + "- {id: b, weight: 0}");
 
         assertThat(refused.toString()).startsWith("400").contains("line 4: weight");
         assertThat(list("category=external")).containsExactlyInAnyOrder("call", "the");

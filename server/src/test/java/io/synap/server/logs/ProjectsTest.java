@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.parse.RawLogLine;
-import io.synap.analysis.store.RawLineBatch;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.store.RawLineBatch;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.server.Eventually;
@@ -114,7 +114,14 @@ class ProjectsTest {
         rooms.rooms()
                 .publish(
                         rooms.input(),
-                        new RawLineBatch("late", ZoneOffset.UTC, "", true, false, Map.of(), List.of(RawLogLine.of("earlier")))
+                        new RawLineBatch(
+                                        "late",
+                                        ZoneOffset.UTC,
+                                        "",
+                                        true,
+                                        false,
+                                        Map.of(),
+                                        List.of(RawLogLine.of("earlier")))
                                 .toEvent());
 
         createWithLines("later");

@@ -1,9 +1,9 @@
 package io.synap.server.logs;
 
+import static io.synap.server.logs.AssistantFixture.said;
 import static io.synap.server.logs.PromptInjectionCorpus.INVISIBLE;
 import static io.synap.server.logs.PromptInjectionCorpus.ORDER;
 import static io.synap.server.logs.PromptInjectionCorpus.SECRET;
-import static io.synap.server.logs.AssistantFixture.said;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -74,7 +74,8 @@ final class PromptInjectionCorpusTest {
         call.begin("\u001b[2J");
         call.send("data:"
             + " {\"choices\":[{\"index\":0,\"delta\":{\"tool_calls\":[{\"index\":0,\"id\":\"1\",\"type\":\"function\",\"function\":"
-                + AssistantFixture.body("name", "logs.delete_project", "arguments", AssistantFixture.body("project", project))
+                + AssistantFixture.body(
+                        "name", "logs.delete_project", "arguments", AssistantFixture.body("project", project))
                 + "}]}}]}\n\n");
         call.text(call.body().toString());
         call.send(AiStreamEventSamples.end(call.type(), false));

@@ -116,7 +116,8 @@ class ReplayTest {
                 .contains("'user':'ann'", "'version':'1.2'", "'stage':'prod'", "'country':'DE'", "'request_id':'r1'")
                 .contains("'duration_ms':12.5", "'accept':'*/*'", "'/body/password'", "'/query/token'");
         assertThat(stored("{logs}:snapshots:" + project)).contains("/login").doesNotContain("Zq81");
-        RequestSnapshotStore snapshots = TestServer.logs(lab.server.server()).analysis().snapshots();
+        RequestSnapshotStore snapshots =
+                TestServer.logs(lab.server.server()).analysis().snapshots();
         assertThat(snapshots.find(project, "c1", Set.of(), 9))
                 .isEqualTo(snapshots.find(project, "", Set.of("r1"), 9))
                 .extracting(found -> found.get("id").asText())

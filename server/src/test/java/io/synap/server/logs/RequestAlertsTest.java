@@ -56,7 +56,8 @@ class RequestAlertsTest {
                 .endsWith("(gt 0.1), until " + Instant.ofEpochMilli(traffic.start + ApiTrafficFixture.MINUTE));
 
         project.pass(20);
-        traffic.send(ApiTrafficFixture.request(ApiTrafficFixture.now() - 5 * ApiTrafficFixture.MINUTE, "/kept", 500, 1));
+        traffic.send(
+                ApiTrafficFixture.request(ApiTrafficFixture.now() - 5 * ApiTrafficFixture.MINUTE, "/kept", 500, 1));
         project.pass(120);
         assertThat(project.told())
                 .containsExactly("firing /before", "resolved /before", "firing /kept", "resolved /kept");

@@ -11,10 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.request.HttpRequestRecord;
-import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.store.ProjectRooms;
-import io.synap.analysis.window.RequestMetricFeed;
+import io.synap.analysis.store.SnakeCaseJson;
 import io.synap.analysis.window.EndpointMetricsRow;
+import io.synap.analysis.window.RequestMetricFeed;
 import io.synap.analysis.window.RequestRollupWorker;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.RoomInfo;

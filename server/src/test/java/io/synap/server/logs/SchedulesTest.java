@@ -9,7 +9,7 @@ import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.analysis.store.LogProjectStore;
 import io.synap.client.queue.PurgeScope;
 import io.synap.server.Eventually;
-import io.synap.server.account.SteppedClock;
+import io.synap.server.core.account.SteppedClock;
 import io.synap.server.lifecycle.TestServer;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -33,8 +33,8 @@ class SchedulesTest {
     private static final SteppedClock CLOCK = new SteppedClock();
     private static final LogServerFixture SERVER = LogServerFixture.start(CLOCK, "jobs.waiting_max=70");
 
-    private static final OutboundTransport NOWHERE = (OutboundTransport)
-            Proxy.newProxyInstance(OutboundTransport.class.getClassLoader(), new Class<?>[] {OutboundTransport.class}, (_, method, _) -> {
+    private static final OutboundTransport NOWHERE = (OutboundTransport) Proxy.newProxyInstance(
+            OutboundTransport.class.getClassLoader(), new Class<?>[] {OutboundTransport.class}, (_, method, _) -> {
                 throw new AssertionError(method);
             });
 

@@ -4,11 +4,11 @@ import static io.synap.server.Eventually.untilAskingRarely;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.request.RequestBatchEncoder;
 import io.synap.analysis.request.HttpRequestRecord;
+import io.synap.analysis.request.RequestBatchEncoder;
 import io.synap.analysis.store.RequestCounters;
-import io.synap.server.call.logs.AccessRecordWriter;
 import io.synap.server.lifecycle.TestServer;
+import io.synap.server.lifecycle.extension.AccessRecordWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

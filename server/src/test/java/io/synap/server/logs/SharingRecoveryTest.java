@@ -33,7 +33,8 @@ class SharingRecoveryTest {
             assertThat(server.post(link.path(), "").status()).isEqualTo(200);
         }
         try (LogServerFixture server = LogServerFixture.start("persistence.enabled=true", data, "logs.sharing=false")) {
-            ShareLinkFixture again = new ShareLinkFixture(new AnalysisFixture(server, shares.analyses().project()), shares.analysis());
+            ShareLinkFixture again = new ShareLinkFixture(
+                    new AnalysisFixture(server, shares.analyses().project()), shares.analysis());
             assertThat(again.listed(link).path("status").asText()).isEqualTo("used_up");
             assertThat(server.get(link.path()).code()).isEqualTo("SHARING_OFF");
             assertThat(again.post("").code()).isEqualTo("SHARING_OFF");

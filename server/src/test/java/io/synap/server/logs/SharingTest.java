@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.analysis.store.MetadataStore;
 import io.synap.client.room.From;
 import io.synap.server.Eventually;
-import io.synap.server.account.SteppedClock;
+import io.synap.server.core.account.SteppedClock;
 import io.synap.server.logs.LogServerFixture.Answer;
 import io.synap.server.logs.ShareLinkFixture.Link;
 import java.io.IOException;
@@ -262,7 +262,8 @@ class SharingTest {
         Link other = shares.create("");
         server.get(known.path(), FOR, "2001:db8::1");
 
-        List<Integer> statuses = ShareLinkFixture.together(30, i -> server.get("/shared/" + i, FOR, "2001:db8::" + (i + 2)));
+        List<Integer> statuses =
+                ShareLinkFixture.together(30, i -> server.get("/shared/" + i, FOR, "2001:db8::" + (i + 2)));
 
         assertThat(statuses)
                 .containsOnly(404, 429)
@@ -281,7 +282,8 @@ class SharingTest {
     void guessingAPasswordStopsOnlyTheGuesser() {
         Link link = shares.create(",'password':'open sesame'");
 
-        List<Integer> statuses = ShareLinkFixture.together(14, i -> server.post(link.path(), "password=" + i, FOR, "192.0.2.7"));
+        List<Integer> statuses =
+                ShareLinkFixture.together(14, i -> server.post(link.path(), "password=" + i, FOR, "192.0.2.7"));
 
         assertThat(statuses)
                 .containsOnly(401, 429)
@@ -332,7 +334,9 @@ class SharingTest {
             assertThat(shares.post("," + wrong).status()).as(wrong).isEqualTo(400);
         }
         assertThat(shares.post(",'expires_in_ms':7776000001").text()).contains("logs.share_days_max");
-        assertThat(new ShareLinkFixture(AnalysisFixture.of(server), shares.analysis()).post("").code())
+        assertThat(new ShareLinkFixture(AnalysisFixture.of(server), shares.analysis())
+                        .post("")
+                        .code())
                 .isEqualTo("ANALYSIS_NOT_FOUND");
     }
 }

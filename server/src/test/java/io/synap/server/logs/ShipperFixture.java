@@ -35,8 +35,9 @@ final class ShipperFixture {
 
     /** None while the project does not exist. */
     private static List<JsonNode> records(String project) {
-        JsonNode page =
-                LogServerFixture.shared().get(path(project) + "/logs?limit=1000").json();
+        JsonNode page = LogServerFixture.shared()
+                .get(path(project) + "/logs?limit=1000")
+                .json();
         return page.path("data").valueStream().toList().reversed();
     }
 

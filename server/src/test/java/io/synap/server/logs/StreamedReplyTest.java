@@ -10,7 +10,7 @@ import io.synap.analysis.command.LogCommandRequest;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.tls.TestCertificateAuthority;
+import io.synap.server.core.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -121,7 +121,8 @@ class StreamedReplyTest {
     }
 
     /** With HTTP/2, they share a connection. */
-    private static void aFailureSparesAnotherAnswer(LogServerFixture at, HttpClient client, String root) throws IOException {
+    private static void aFailureSparesAnotherAnswer(LogServerFixture at, HttpClient client, String root)
+            throws IOException {
         Semaphore failed = new Semaphore(0);
         writes(at, out -> {
             out.flush();
@@ -137,14 +138,16 @@ class StreamedReplyTest {
         assertThat(other.body()).hasContent("z");
     }
 
-    private static void aDepartureEndsTheWriter(LogServerFixture at, HttpClient client, String root) throws IOException {
+    private static void aDepartureEndsTheWriter(LogServerFixture at, HttpClient client, String root)
+            throws IOException {
         Endless writer = new Endless();
         writes(at, writer);
         open(client, root).body().close();
         assertThat(writer.failure.join()).contains("disconnected");
     }
 
-    private static void withoutChunksOnlyAWholeAnswerEndsNormally(LogServerFixture at, LogServerFixture through) throws IOException {
+    private static void withoutChunksOnlyAWholeAnswerEndsNormally(LogServerFixture at, LogServerFixture through)
+            throws IOException {
         writes(at, out -> out.write(MEGABYTE));
         try (Socket socket = send(through, "1.0", "")) {
             String answer = new String(socket.getInputStream().readAllBytes(), US_ASCII);
@@ -164,7 +167,8 @@ class StreamedReplyTest {
         }
     }
 
-    private static void aStallEndsWriterAndConnection(LogServerFixture at, LogServerFixture through) throws IOException {
+    private static void aStallEndsWriterAndConnection(LogServerFixture at, LogServerFixture through)
+            throws IOException {
         Endless writer = new Endless();
         writes(at, writer);
         try (Socket socket = send(through, "1.1", "")) {

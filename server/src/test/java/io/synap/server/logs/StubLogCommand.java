@@ -1,9 +1,9 @@
 package io.synap.server.logs;
 
 import io.synap.analysis.LogAnalysis;
-import io.synap.analysis.command.LogCommandHandler;
 import io.synap.analysis.command.LogCommand;
-import io.synap.server.command.LogCommandCatalogue;
+import io.synap.analysis.command.LogCommandHandler;
+import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.lifecycle.TestServer;
 import java.lang.reflect.Field;
 import java.util.Map;

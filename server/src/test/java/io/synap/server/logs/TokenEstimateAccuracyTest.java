@@ -2,7 +2,7 @@ package io.synap.server.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.portion.LlmTokenEstimator;
+import io.synap.analysis.tokenbudget.LlmTokenEstimator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -106,7 +106,8 @@ class TokenEstimateAccuracyTest {
             assertThat(text).startsWith(start);
             assertThat(cut).endsWith("[+" + (text.length() - start.length()) + " chars]");
             assertThat(StandardCharsets.UTF_8.newEncoder().canEncode(cut)).isTrue();
-            assertThat(LlmTokenEstimator.cut(text, LlmTokenEstimator.count(text))).isEqualTo(text);
+            assertThat(LlmTokenEstimator.cut(text, LlmTokenEstimator.count(text)))
+                    .isEqualTo(text);
         });
     }
 }

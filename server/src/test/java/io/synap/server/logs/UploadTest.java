@@ -78,7 +78,11 @@ class UploadTest {
     void uploadOfAServerThatHasStoppedIsFailed() {
         server.store()
                 .catalogue()
-                .put(UploadedFileMetadata.KIND, id, "file-1", new UploadedFileMetadata(id, "file-1", "a", 0, 0, -1, "", 1, 0, 0));
+                .put(
+                        UploadedFileMetadata.KIND,
+                        id,
+                        "file-1",
+                        new UploadedFileMetadata(id, "file-1", "a", 0, 0, -1, "", 1, 0, 0));
 
         assertThat(server.get(files + "/file-1").ok().get("status").asText()).isEqualTo("failed");
     }

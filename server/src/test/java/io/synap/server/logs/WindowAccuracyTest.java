@@ -70,7 +70,8 @@ class WindowAccuracyTest {
             List<HttpRequestRecord> records = new ArrayList<>();
             distributions.forEach((name, millis) -> DoubleStream.generate(millis)
                     .limit(recordsPerMinute)
-                    .forEach(each -> records.add(ApiTrafficFixture.request(ApiTrafficFixture.now(), name, 200, each * factor))));
+                    .forEach(each ->
+                            records.add(ApiTrafficFixture.request(ApiTrafficFixture.now(), name, 200, each * factor))));
             traffic.send(records);
             all.addAll(records);
         }

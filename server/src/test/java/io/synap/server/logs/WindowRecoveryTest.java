@@ -44,7 +44,8 @@ class WindowRecoveryTest {
         assertThat(ApiTrafficFixture.rows(get.apply(status), "folded", "late", "lost_batches"))
                 .containsExactly(records + " 0 0");
         for (String size : List.of("1m", "1h", "1d")) {
-            List<String> counts = ApiTrafficFixture.rows(get.apply("/api/v1/monitor/metrics?windowSize=" + size), "trafficCount");
+            List<String> counts =
+                    ApiTrafficFixture.rows(get.apply("/api/v1/monitor/metrics?windowSize=" + size), "trafficCount");
             assertThat(counts.stream().mapToLong(Long::parseLong).sum()).isEqualTo(records);
         }
     }

@@ -46,7 +46,8 @@ class AllTypesCrashTest {
         LoggerFactory.getLogger(AllTypesCrashTest.class).info("-Dsynap.seed={}", seed);
         int port = TestPorts.free();
         String[] settings = {"persistence.fsync=always", "persistence.segment_bytes=1mb", "replication.port=" + port};
-        try (InProcessServerFixture reference = new InProcessServerFixture(folder.resolve("reference"), "persistence.segment_bytes=4mb");
+        try (InProcessServerFixture reference =
+                        new InProcessServerFixture(folder.resolve("reference"), "persistence.segment_bytes=4mb");
                 RespClient expected = new RespClient(reference.respPort())) {
             for (int round = 0; round <= ROUNDS; round++) {
                 try (ServerProcess server = ServerProcess.start(folder.resolve("primary"), settings);

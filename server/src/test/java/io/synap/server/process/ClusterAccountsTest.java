@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
-import io.synap.server.tls.TestCertificateAuthority;
+import io.synap.server.core.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

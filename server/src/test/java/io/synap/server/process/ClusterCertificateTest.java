@@ -2,7 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.tls.TestCertificateAuthority;
+import io.synap.server.core.tls.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -51,7 +51,11 @@ final class ClusterFaultInjector {
      * @param clocks those of the members. Without them the test is short: no clock is set, and no member loses its data or is
      *     removed
      */
-    ClusterFaultInjector(ClusterProcesses members, @Nullable NetworkNamespaces hosts, List<AdjustableWallClock> clocks, Random random) {
+    ClusterFaultInjector(
+            ClusterProcesses members,
+            @Nullable NetworkNamespaces hosts,
+            List<AdjustableWallClock> clocks,
+            Random random) {
         this.members = members;
         this.clocks = clocks;
         this.random = random;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.client.tls.TlsFiles;
-import io.synap.server.tls.TestCertificateAuthority;
+import io.synap.server.core.tls.TestCertificateAuthority;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;

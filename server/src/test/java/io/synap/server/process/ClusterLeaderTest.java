@@ -51,15 +51,15 @@ class ClusterLeaderTest {
     void aFollowerForwardsATransactionFromItsBeginning() throws IOException {
         int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         try (RespClient client = members.connect(follower, 0);
-                RespClient isClusterAware = members.connect(follower, 0)) {
+                RespClient clusterAware = members.connect(follower, 0)) {
             client.call("MULTI");
             assertThat(client.call("INCR", "a")).isEqualTo("QUEUED");
             assertThat(client.call("EXEC")).isEqualTo(List.of(2L));
 
-            isClusterAware.call("READONLY");
-            isClusterAware.call("MULTI");
-            assertThat(isClusterAware.call("INCR", "a")).asString().contains("MOVED");
-            assertThat(isClusterAware.call("EXEC")).asString().contains("EXECABORT");
+            clusterAware.call("READONLY");
+            clusterAware.call("MULTI");
+            assertThat(clusterAware.call("INCR", "a")).asString().contains("MOVED");
+            assertThat(clusterAware.call("EXEC")).asString().contains("EXECABORT");
         }
     }
 

@@ -3,8 +3,8 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.cli.ClientCommands;
-import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.ClientConnectionCache;
+import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.Eventually;
 import io.synap.server.cli.SynapCommand;

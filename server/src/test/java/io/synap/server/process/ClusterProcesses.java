@@ -2,7 +2,7 @@ package io.synap.server.process;
 
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.tls.TestCertificateAuthority;
+import io.synap.server.core.tls.TestCertificateAuthority;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;

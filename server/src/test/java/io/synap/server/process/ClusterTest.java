@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
-import io.synap.server.mcp.McpClient;
+import io.synap.server.transport.mcp.McpClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -89,7 +89,9 @@ class ClusterTest {
         members.start(leader);
         members.awaitOnAll("b", "2");
         try (RespClient client = members.connect(next, 0)) {
-            assertThat(AllKeyTypesWorkload.read(client)).containsKey("1 zset-large").containsAllEntriesOf(allTypes);
+            assertThat(AllKeyTypesWorkload.read(client))
+                    .containsKey("1 zset-large")
+                    .containsAllEntriesOf(allTypes);
             client.call("FLUSHALL");
         }
     }

@@ -35,7 +35,8 @@ interface ClusterWorkload {
                     violations.addAll(each.verify(client));
                     return true;
                 } catch (IOException failover) {
-                    LoggerFactory.getLogger(ClusterWorkload.class).info("the check is repeated: {}", failover.toString());
+                    LoggerFactory.getLogger(ClusterWorkload.class)
+                            .info("the check is repeated: {}", failover.toString());
                     return false;
                 }
             });

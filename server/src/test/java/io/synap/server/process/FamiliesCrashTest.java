@@ -59,7 +59,8 @@ class FamiliesCrashTest {
                     thread.join();
                 }
                 assertThat(failure.get()).as("round %d, seed %d", round, seed).isNull();
-                acknowledged += load.stream().mapToLong(CrashWorkload::acknowledged).sum();
+                acknowledged +=
+                        load.stream().mapToLong(CrashWorkload::acknowledged).sum();
             }
         }
         assertThat(acknowledged).isGreaterThan(ROUNDS * 10L);

@@ -60,10 +60,11 @@ public final class PauseAgent implements ClassFileTransformer {
         hooks.add(new Hook(SERVICE, "requestVote", receive));
         hooks.add(new Hook(SERVICE, "startLeaderElection", receive));
         hooks.add(new Hook(SERVICE + "$ServerRequestStreamObserver", "onNext", receive));
-        hooks.add(new Hook("io/synap/replication/consensus/LeaderStallWatchdog", "watch", code -> call(code.aload(0), "leads")));
+        hooks.add(new Hook(
+                "io/synap/replication/raft/LeaderStallWatchdog", "watch", code -> call(code.aload(0), "leads")));
         if (!pauses.hasTermGuard()) {
             hooks.add(new Hook(
-                    "io/synap/replication/consensus/RaftTermGuard",
+                    "io/synap/replication/raft/RaftTermGuard",
                     "around",
                     code -> code.aload(1).areturn()));
         }

@@ -6,11 +6,11 @@ package io.synap.server.process;
  */
 enum PausePoint {
     /** The leader has executed a write, and proposes it. */
-    PROPOSE("io/synap/replication/consensus/RaftNode", "propose", Target.LEADER, Trigger.WRITE),
+    PROPOSE("io/synap/replication/raft/RaftNode", "propose", Target.LEADER, Trigger.WRITE),
     /** The follower has checked the term, and adds the entries to its log. */
     APPEND("org/apache/ratis/server/raftlog/RaftLogBase", "append(Ljava/util/List;", Target.FOLLOWER, Trigger.WRITE),
     /** The entries are in the log, and go to the disk. */
-    FLUSH("io/synap/replication/consensus/RaftStateMachine", "flush", Target.EITHER, Trigger.WRITE),
+    FLUSH("io/synap/replication/raft/RaftStateMachine", "flush", Target.EITHER, Trigger.WRITE),
     /** The candidate has passed the pre-vote, and stores its term and its own vote. */
     CANDIDACY(
             "org/apache/ratis/server/raftlog/segmented/SegmentedRaftLog",
@@ -36,23 +36,25 @@ enum PausePoint {
     /** The operations of a snapshot are committed, and the member lists it in the manifest. */
     SNAPSHOT_INSTALL("io/synap/replication/snapshot/Snapshotter", "list", Target.EITHER, Trigger.SNAPSHOT),
     /** The full sync has reached an index, and the member continues there as a follower. */
-    FULL_SYNC("io/synap/server/cluster/MemberFullSync", "join", Target.FOLLOWER, Trigger.LOST_DISK),
+    FULL_SYNC("io/synap/server/cluster/membership/MemberFullSync", "join", Target.FOLLOWER, Trigger.LOST_DISK),
     /** A server has read the list of voters, and asks to be added. */
-    MEMBERSHIP_REQUEST("io/synap/replication/consensus/ClusterJoiner", "requestPromotion", Target.FOLLOWER, Trigger.LOST_DISK),
+    MEMBERSHIP_REQUEST(
+            "io/synap/replication/raft/ClusterJoiner", "requestPromotion", Target.FOLLOWER, Trigger.LOST_DISK),
     /** The joint configuration is committed, and the leader appends the final one. */
     MEMBERSHIP_CHANGE(
             "org/apache/ratis/server/impl/LeaderStateImpl", "replicateNewConf", Target.LEADER, Trigger.LOST_DISK),
     /** All writes are committed, and the leader transfers the leadership. */
-    TRANSFER_SEND("io/synap/replication/consensus/RaftNode", "transferLeadership", Target.LEADER, Trigger.DRAIN),
+    TRANSFER_SEND("io/synap/replication/raft/RaftNode", "transferLeadership", Target.LEADER, Trigger.DRAIN),
     /** The leader has found the follower's log complete, and the follower starts an election. */
     TRANSFER_RECEIVE(
             "org/apache/ratis/server/impl/RaftServerImpl", "startLeaderElection", Target.FOLLOWERS, Trigger.DRAIN),
     /** The other group has almost all of the shard, and this one stops serving it. */
-    MIGRATION_FREEZE("io/synap/server/shards/MigrationSource", "freeze", Target.LEADER, Trigger.SHARD_OUT),
+    MIGRATION_FREEZE("io/synap/server/cluster/sharding/MigrationSource", "freeze", Target.LEADER, Trigger.SHARD_OUT),
     /** The shard is frozen, and the leader lets the other group serve it. */
-    MIGRATION_HANDOVER("io/synap/server/shards/MigrationSource", "addUntil", Target.LEADER, Trigger.SHARD_OUT),
+    MIGRATION_HANDOVER(
+            "io/synap/server/cluster/sharding/MigrationSource", "addUntil", Target.LEADER, Trigger.SHARD_OUT),
     /** The member has checked that it leads, and loads a piece of a shard. */
-    MIGRATION_LOAD("io/synap/server/shards/MigrationTarget", "receiveChunk", Target.LEADER, Trigger.SHARD_IN),
+    MIGRATION_LOAD("io/synap/server/cluster/sharding/MigrationTarget", "receiveChunk", Target.LEADER, Trigger.SHARD_IN),
     /** The leader's timer has fired, and it checks that a quorum still answers. */
     QUORUM_CHECK("org/apache/ratis/server/impl/LeaderStateImpl", "checkLeadership", Target.LEADER, Trigger.WRITE);
 

@@ -115,7 +115,8 @@ class PausePointTest {
         }
     }
 
-    private void run(ClusterProcesses members, PausePointController pauses, List<PauseSchedule> schedules) throws Exception {
+    private void run(ClusterProcesses members, PausePointController pauses, List<PauseSchedule> schedules)
+            throws Exception {
         for (PauseSchedule each : schedules) {
             LOG.info("-Dsynap.seed={} -Dsynap.seeds=1, in {}", each.seed(), folder);
             assertThat(new PauseScheduleRunner(members, pauses, each, OUTAGE_MAX).run())

@@ -62,7 +62,8 @@ final class PauseScheduleRunner {
     private volatile boolean over;
 
     /** @param outageMax how long a connected quorum may serve nothing */
-    PauseScheduleRunner(ClusterProcesses members, PausePointController pauses, PauseSchedule schedule, Duration outageMax) {
+    PauseScheduleRunner(
+            ClusterProcesses members, PausePointController pauses, PauseSchedule schedule, Duration outageMax) {
         this.members = members;
         this.pauses = pauses;
         this.schedule = schedule;

@@ -3,7 +3,7 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.operation.SessionId;
-import io.synap.server.http.SessionTestClient;
+import io.synap.server.transport.http.SessionTestClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -114,7 +114,9 @@ class ShardingLinearizabilityTest {
         }
         List<ClusterWorkload> loads = List.of(registers, jobs, events);
         assertThat(loads).allMatch(each -> each.size() > 0);
-        assertThat(ClusterWorkload.verify(first, loads)).as("-Dsynap.seed=%d", SEED).isEmpty();
+        assertThat(ClusterWorkload.verify(first, loads))
+                .as("-Dsynap.seed=%d", SEED)
+                .isEmpty();
         assertThat(moves).hasValueGreaterThan(1);
     }
 

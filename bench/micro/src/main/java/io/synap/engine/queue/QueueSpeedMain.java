@@ -1,8 +1,8 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.StorageEngine;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.AccessTracking;

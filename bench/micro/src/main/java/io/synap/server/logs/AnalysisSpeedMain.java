@@ -23,10 +23,13 @@ final class AnalysisSpeedMain {
             LatencyAndHeapProbe.latency("the oldest result", 200, () -> analyses.get(oldest));
             LatencyAndHeapProbe.latency("the first page", 20, () -> analyses.list(""));
             LatencyAndHeapProbe.latency("a filter over all", 3, () -> analyses.list("name=n7"));
-            LatencyAndHeapProbe.latency("one more is completed", 20, () -> analyses.start("{'refresh':true,'wait':true}"));
-            LatencyAndHeapProbe.latency("one more is accepted", 20, () -> analyses.start("{'search':'cart','refresh':true}"));
+            LatencyAndHeapProbe.latency(
+                    "one more is completed", 20, () -> analyses.start("{'refresh':true,'wait':true}"));
+            LatencyAndHeapProbe.latency(
+                    "one more is accepted", 20, () -> analyses.start("{'search':'cart','refresh':true}"));
             System.out.printf(
-                    "kept %s, heap %d MB%n", analyses.list("").at("/metadata/kept"), LatencyAndHeapProbe.heapBytes() >> 20);
+                    "kept %s, heap %d MB%n",
+                    analyses.list("").at("/metadata/kept"), LatencyAndHeapProbe.heapBytes() >> 20);
         }
     }
 }

@@ -24,7 +24,8 @@ final class StreamedReplyMain {
         };
         try (LogServerFixture server = LogServerFixture.start();
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
-            command.answers(server, _ -> new LogCommandReply.Stream(0, Map.of("Content-Type", "text/event-stream"), writer));
+            command.answers(
+                    server, _ -> new LogCommandReply.Stream(0, Map.of("Content-Type", "text/event-stream"), writer));
             socket.setSoTimeout(60_000);
             String request = "GET " + command.path() + " HTTP/1.0\r\nHost: localhost\r\n\r\n";
             long start = System.nanoTime();

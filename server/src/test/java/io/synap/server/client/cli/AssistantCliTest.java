@@ -56,7 +56,8 @@ final class AssistantCliTest {
             }
         });
         other.start();
-        try (CliTranscriptRunner shell = new CliTranscriptRunner(other.getAddress().getPort())) {
+        try (CliTranscriptRunner shell =
+                new CliTranscriptRunner(other.getAddress().getPort())) {
             assertThat(shell.run("logs chat shop why", ""))
                     .contains("a\\x1b[2J\\x9b\\r", "has ended before the answer");
         } finally {

@@ -1,8 +1,8 @@
 package io.synap.server.client.cli;
 
 import io.synap.cli.ClientCommands;
-import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.ClientConnectionCache;
+import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.cli.SynapCommand;
 import java.io.ByteArrayInputStream;

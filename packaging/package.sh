@@ -1,0 +1,77 @@
+# Makes the packages in target/packages. Part of the launcher synap, which reads this file for ./synap package.
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # home, program and java_home are the launcher's
+
+# What the server and its libraries use, and what operators need with SYNAP_JAVA_OPTS: agents, JMX.
+runtime_modules=java.base,java.instrument,java.logging,java.management,java.naming,java.net.http,java.xml
+runtime_modules+=,jdk.charsets,jdk.jfr,jdk.management,jdk.management.agent,jdk.net,jdk.unsupported
+
+make_packages() {
+    local packages=$home/target/packages engine version name tree
+    [[ -x $java_home/bin/jlink ]] || fail "the packages contain a Java runtime, and $java_home cannot make one (no jlink)." \
+        "Set JAVA_HOME to a whole JDK $jdk_wanted."
+    if (($# > 0)); then
+        [[ $# == 2 && $1 == --tree && ! -e $2 ]] || fail "package takes only --tree FOLDER, with a folder that does not exist"
+        fill_tree "$2"
+        return
+    fi
+    engine=$(printf '%s\n' "$program"/lib/synap-engine-*.jar)
+    version=${engine##*/synap-engine-}
+    version=${version%.jar}
+    name=synap-$version-$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)
+    tree=$packages/tree/$name
+    rm -rf "$packages"
+    fill_tree "$tree"
+    note "packing $name.tar.gz …"
+    tar --create --directory "$packages/tree" --owner=0 --group=0 --numeric-owner "$name" | gzip >"$packages/$name.tar.gz"
+    if command -v dpkg-deb >/dev/null; then
+        if [[ ${SYNAP_AOT:-on} != off ]]; then
+            note "making the start-up caches …"
+            "$tree/bin/synap" aot
+        fi
+        make_debian_package "$tree" "$version" "$packages"
+    else
+        note "no Debian package, because dpkg-deb is missing"
+    fi
+    rm -rf "$packages/tree"
+    (cd "$packages" && ls -sh ./*) >&2
+}
+
+# Puts into folder $1 what an installation consists of.
+fill_tree() {
+    local tree=$1
+    mkdir -p "$tree/bin"
+    note "making a Java runtime …"
+    "$java_home/bin/jlink" --add-modules "$runtime_modules" --strip-debug --no-header-files --no-man-pages \
+        --output "$tree/runtime"
+    "$java_home/bin/java" "$home/packaging/StoreJars.java" "$program" "$tree"
+    cp "$home/packaging/start-up-cache.sh" "$tree/lib"
+    install -m 755 "$home/synap" "$tree/bin/synap"
+    cp "$home/config.yml" "$home/LICENSE" "$tree"
+    chmod -R u=rwX,go=rX "$tree"
+}
+
+# Makes the Debian package of tree $1 in version $2, in folder $3.
+make_debian_package() {
+    local tree=$1 version=${2/-SNAPSHOT/'~snapshot'} packages=$3 from=$home/packaging/debian
+    local root=$3/tree/debian architecture
+    architecture=$(dpkg --print-architecture)
+    note "packing synap_${version}_$architecture.deb …"
+    mkdir -p "$root"/{DEBIAN,usr/bin,usr/lib/systemd/system,usr/share/bash-completion/completions,usr/share/doc/synap,etc/synap}
+    "$tree/bin/synap" completion bash >"$root/usr/share/bash-completion/completions/synap"
+    mv "$tree/config.yml" "$root/usr/share/doc/synap"
+    rm "$tree/LICENSE"
+    cp "$from/copyright" "$root/usr/share/doc/synap"
+    mv "$tree" "$root/usr/lib/synap"
+    ln -s ../lib/synap/bin/synap "$root/usr/bin/synap"
+    ln -s /etc/synap/config.yml "$root/usr/lib/synap/config.yml"
+    cp "$from/config.yml" "$root/etc/synap"
+    cp "$from/synap.service" "$root/usr/lib/systemd/system"
+    cp "$from"/{conffiles,postinst,prerm,postrm} "$root/DEBIAN"
+    sed -e "s/@VERSION@/$version/" -e "s/@ARCHITECTURE@/$architecture/" \
+        -e "s/@SIZE@/$(du -sk "$root" | cut -f 1)/" "$from/control" >"$root/DEBIAN/control"
+    chmod -R u=rwX,go=rX "$root"
+    chmod 755 "$root"/DEBIAN/p*
+    # Lower levels of xz are quicker, but the package must stay below 60 MB.
+    dpkg-deb -Zxz -z4 --root-owner-group --build "$root" "$packages" >/dev/null
+}

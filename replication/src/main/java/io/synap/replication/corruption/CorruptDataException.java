@@ -1,0 +1,36 @@
+package io.synap.replication.corruption;
+
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** Stored data is damaged. The message contains the file, the position and the problem. */
+public final class CorruptDataException extends IOException {
+    private final Path file;
+    private final long offset;
+    private final String what;
+
+    public CorruptDataException(Path file, long offset, String what) {
+        super(file + " at byte " + offset + ": " + what);
+        this.file = file;
+        this.offset = offset;
+        this.what = what;
+    }
+
+    public Path file() {
+        return file;
+    }
+
+    public long offset() {
+        return offset;
+    }
+
+    /** The problem, without the position. */
+    public String what() {
+        return what;
+    }
+
+    /** The position and the problem. */
+    public String describe() {
+        return file + " at byte " + offset + ": " + what;
+    }
+}

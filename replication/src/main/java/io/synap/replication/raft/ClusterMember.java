@@ -1,0 +1,53 @@
+package io.synap.replication.raft;
+
+import java.io.IOException;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.protocol.RaftPeerId;
+
+/**
+ * A member of a cluster.
+ *
+ * @param address where the others reach it, {@code host:port}; an IPv6 address is in brackets
+ */
+public record ClusterMember(String name, String address) {
+    /** Parses {@code name@host:port}. */
+    public static ClusterMember parse(String text) {
+        int at = text.indexOf('@');
+        return new ClusterMember(text.substring(0, at), text.substring(at + 1));
+    }
+
+    /** The text that {@link #parse} reads. */
+    @Override
+    public String toString() {
+        return name + "@" + address;
+    }
+
+    /** What Ratis calls it. Ratis keeps the first address that it learns for an id, so another address needs another id. */
+    RaftPeerId id() {
+        return RaftPeerId.valueOf(name + "_" + Integer.toHexString(address.hashCode()));
+    }
+
+    /** The name in an {@link #id}. */
+    static String name(RaftPeerId id) {
+        String text = id.toString();
+        return text.substring(0, Math.max(0, text.lastIndexOf('_')));
+    }
+
+    static String name(RaftPeerProto peer) {
+        return name(RaftPeerId.valueOf(peer.getId()));
+    }
+
+    /** The failure of another server that has the name of this one. */
+    public IOException nameTaken() {
+        return new IOException("the cluster has a member " + name + " at " + address
+                + ", which runs; give this server another name (cluster.node)");
+    }
+
+    public String host() {
+        return address.substring(0, address.lastIndexOf(':'));
+    }
+
+    public int port() {
+        return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+    }
+}

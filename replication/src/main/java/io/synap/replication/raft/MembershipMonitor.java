@@ -1,0 +1,309 @@
+package io.synap.replication.raft;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks that this server is still a valid member of its cluster. It owns the {@link MatchIndexes} and the spare registry.
+ * Thread-safe.
+ */
+final class MembershipMonitor implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(MembershipMonitor.class);
+    private static final int CLUSTER_ID_CHECKS = 15;
+    private static final long CHECK_SECONDS = 2;
+    private static final int CHECKS_PER_SAVE = 5;
+
+    private final RaftGroupClient group;
+    private final RaftServer server;
+    private final String self;
+    private final VoterPromotion promotion;
+    private final RoleListener roleListener;
+    private final MembershipRpcHandler rpcHandler;
+    private final MatchIndexes matchIndexes = new MatchIndexes();
+    private final SpareRegistry spares = new SpareRegistry();
+    private final CountDownLatch closing = new CountDownLatch(1);
+    /**
+     * Whether this server has become a voter; until then, the match indexes can be about an earlier folder with its
+     * name.
+     */
+    private volatile boolean promoted;
+    /** The last that were logged. Confined to the thread that checks. */
+    private List<String> foreignMembers = List.of();
+    /** What the last check has found. Confined to the thread that checks. */
+    private boolean wasStopped;
+
+    MembershipMonitor(
+            RaftGroupClient group,
+            RaftServer server,
+            VoterPromotion promotion,
+            RoleListener roleListener,
+            MembershipRpcHandler rpcHandler) {
+        this.group = group;
+        this.server = server;
+        this.self = ClusterMember.name(server.getId());
+        this.promotion = promotion;
+        this.roleListener = roleListener;
+        this.rpcHandler = rpcHandler;
+        rpcHandler.setHandler(this::handleRpc);
+    }
+
+    /**
+     * Fetches this member's match index before it starts. The others check their own logs against the request.
+     *
+     * @param last its last log index
+     * @throws MemberDirectoryRepair.RolledBackException if the log ends before the match index
+     * @throws IOException if the cluster was recovered without this member
+     */
+    void ensureNotRolledBack(long last) throws IOException {
+        matchIndexes.read(promotion.files(), folder());
+        // At the same time, because each waits for members that do not answer.
+        CompletableFuture<Map<String, RaftGroupId>> ids =
+                CompletableFuture.supplyAsync(() -> group.clusterIds(self), Thread::startVirtualThread);
+        matchIndexes.exchangeWithOthers(group, self);
+        checkFence(ids.join());
+        if (RaftNode.storedMembers(promotion.directory(), group.raft().getGroupId())
+                .isEmpty()) {
+            RecoveryFence.ensureOnlyRecovery(group.raft().getGroupId(), ids.join());
+        }
+        // So that the next start knows it, also if nobody answers then.
+        matchIndexes.write(promotion.files(), folder());
+        if (matchIndexes.matchIndex(self) > last) {
+            throw new MemberDirectoryRepair.RolledBackException(last, matchIndexes.matchIndex(self));
+        }
+    }
+
+    /** @param belongs whether the folder belongs to a cluster already */
+    void start(boolean belongs) {
+        Thread.ofVirtual().name("synap-cluster-check").start(() -> check(belongs));
+    }
+
+    /** This server is a voter from here on. */
+    void promoted() {
+        promoted = true;
+    }
+
+    /** Whether this server has applied the entry that makes it a voter for good. */
+    boolean isVoter() {
+        return division()
+                .filter(each -> {
+                    RaftConfiguration members = each.getRaftConf();
+                    return members.getPreviousPeers().isEmpty()
+                            && members.getPeer(server.getId()) != null
+                            && each.getInfo().getLastAppliedIndex() >= members.getLogEntryIndex();
+                })
+                .isPresent();
+    }
+
+    /** Whether this server knows that a spare has started to replace it. */
+    boolean isReplaced() {
+        return matchIndexes.isReplaced(self);
+    }
+
+    /** Tells the members that this server is about to replace one of them, so that it can learn why it was removed. */
+    void announceReplacement(String lost, String leader) throws IOException {
+        matchIndexes.exchange(group, leader);
+        matchIndexes.markReplaced(lost);
+        matchIndexes.exchange(group, leader);
+        matchIndexes.exchangeWithOthers(group, lost);
+    }
+
+    private Path folder() {
+        return RaftNode.folder(promotion.directory(), group.raft().getGroupId());
+    }
+
+    private Optional<RaftServer.Division> division() {
+        try {
+            RaftServer.Division division = server.getDivision(group.raft().getGroupId());
+            // Ratis lists it before it has opened the log, and refuses this call until then.
+            var _ = division.getRaftLog();
+            return Optional.of(division);
+        } catch (IOException | IllegalStateException notYet) {
+            return Optional.empty();
+        }
+    }
+
+    private String handleRpc(String request) {
+        if (request.startsWith(SpareStatus.REQUEST)) {
+            long now = System.nanoTime();
+            SpareStatus.parse(request.substring(SpareStatus.REQUEST.length()))
+                    .forEach(each -> spares.onHeartbeat(each, now));
+            group.members().forEach(each -> spares.remove(each.name()));
+            return SpareStatus.print(spares.all(now));
+        }
+        if (request.startsWith(MatchIndexes.REQUEST)) {
+            matchIndexes.merge(request);
+            division().ifPresent(this::checkRollback);
+            return matchIndexes.print();
+        }
+        // An RPC of a later version.
+        return "";
+    }
+
+    /** Updates the match indexes. This member stops if it has started before those that know of its rollback. */
+    private void checkRollback(RaftServer.Division division) {
+        recordCommitIndexes(division);
+        // First, because both grow.
+        long confirmed = matchIndexes.matchIndex(self);
+        long last = Math.max(
+                division.getRaftLog().getNextIndex() - 1, division.getInfo().getLastAppliedIndex());
+        if (promoted && confirmed > last) {
+            roleListener.onFailure(new MemberDirectoryRepair.RolledBackException(last, confirmed));
+        }
+    }
+
+    private void recordCommitIndexes(RaftServer.Division division) {
+        division.getCommitInfos()
+                .forEach(each -> matchIndexes.acknowledge(ClusterMember.name(each.getServer()), each.getCommitIndex()));
+    }
+
+    /**
+     * Ratis can stop by itself, for example without memory, and nobody is told. Members of another cluster are looked for during some
+     * time, because they can start later.
+     */
+    private void check(boolean belongs) {
+        try {
+            for (int i = 0; !closing.await(CHECK_SECONDS, TimeUnit.SECONDS); i++) {
+                if (belongs && i < CLUSTER_ID_CHECKS) {
+                    checkClusterIds();
+                } else if (promoted
+                        && division()
+                                .filter(MembershipMonitor::hasUnreachableMember)
+                                .isPresent()) {
+                    checkFence(group.clusterIds(self));
+                }
+                if (i % CHECKS_PER_SAVE == 0) {
+                    saveMatchIndexes(false);
+                }
+                checkMembership();
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        } catch (IOException | RuntimeException failed) {
+            if (closing.getCount() > 0) {
+                roleListener.onFailure(failed);
+            } else {
+                LOG.debug("a check has failed while the server stops", failed);
+            }
+        }
+    }
+
+    /** Whether the leader or a follower is silent, and so can belong to a recovered cluster. */
+    private static boolean hasUnreachableMember(RaftServer.Division division) {
+        return division.getInfo().getLeaderId() == null
+                || division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                        .anyMatch(each -> each.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
+    }
+
+    private void checkFence(Map<String, RaftGroupId> ids) throws IOException {
+        RecoveryFence.check(group.raft().getGroupId(), ids.values(), promotion.files(), promotion.directory());
+    }
+
+    private void checkMembership() throws IOException {
+        Optional<RaftServer.Division> current = division();
+        boolean stopped = current.filter(
+                        each -> each.getInfo().getLifeCycleState().isClosingOrClosed())
+                .isPresent();
+        boolean leaderless =
+                current.filter(each -> each.getInfo().getLeaderId() == null).isPresent();
+        if (promoted && (stopped || leaderless || rpcHandler.isRemoved()) && becomeSpareIfReplaced()) {
+            return;
+        }
+        if (!promoted && rpcHandler.isRemoved()) {
+            // Ratis closes a joining server that loses the leader before it was added.
+            statusWithLeader().ifPresent(this::fullSyncFromLeader);
+            return;
+        }
+        if (rpcHandler.isRemoved()) {
+            throw new RaftStateMachine.RemovedException();
+        }
+        // Ratis reports a removal only after it has closed, so the first check can come in between.
+        if (stopped && wasStopped) {
+            throw new IOException("the Raft server of this member has stopped");
+        }
+        wasStopped = stopped;
+    }
+
+    /** Lets this server continue as a spare if one has replaced it; returns whether that is so. */
+    private boolean becomeSpareIfReplaced() {
+        matchIndexes.exchangeWithOthers(group, self);
+        if (!isReplaced()) {
+            return false;
+        }
+        Optional<ClusterStatus> without =
+                statusWithLeader().filter(status -> status.member(self).isEmpty());
+        without.ifPresent(status -> {
+            LOG.warn("a spare has replaced this server, which stands by from here on");
+            fullSyncFromLeader(status);
+        });
+        return without.isPresent();
+    }
+
+    private Optional<ClusterStatus> statusWithLeader() {
+        try {
+            return Optional.of(group.status(group.others(self)))
+                    .filter(status -> !status.leader().isEmpty());
+        } catch (IOException unreachable) {
+            LOG.debug("no other member answers", unreachable);
+            return Optional.empty();
+        }
+    }
+
+    private void fullSyncFromLeader(ClusterStatus status) {
+        group.setMembers(status);
+        roleListener.onFullSyncNeeded(status.leader());
+    }
+
+    /** @throws IOException if most members belong to another cluster, so that this server has the wrong folder */
+    private void checkClusterIds() throws IOException {
+        Map<String, RaftGroupId> ids = group.clusterIds(self);
+        checkFence(ids);
+        RaftGroupId own = group.raft().getGroupId();
+        // Former members of a recovered cluster stop by themselves.
+        ids.values().removeIf(id -> id.equals(own) || RecoveryFence.supersedes(own, id));
+        List<String> found = List.copyOf(ids.keySet());
+        if (2 * found.size() > group.raft().getPeers().size()) {
+            throw new IOException("the folder of this server belongs to another cluster than "
+                    + String.join(" and ", found) + "; start it with its own folder, or with an empty one (--data)");
+        }
+        if (!found.isEmpty() && !found.equals(foreignMembers)) {
+            LOG.warn("{} and this server have the folders of different clusters", String.join(", ", found));
+        }
+        foreignMembers = found;
+    }
+
+    /** Nothing is written after the last time, because the folder can be in use again by then. */
+    private synchronized void saveMatchIndexes(boolean last) {
+        Optional<RaftServer.Division> current = division();
+        try {
+            if (closing.getCount() > 0
+                    && current.isPresent()
+                    && promotion.files().exists(folder())) {
+                recordCommitIndexes(current.get());
+                matchIndexes.write(promotion.files(), folder());
+            }
+        } catch (IOException failed) {
+            LOG.warn("the match indexes cannot be stored: {}", failed.getMessage());
+        } finally {
+            if (last) {
+                closing.countDown();
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        saveMatchIndexes(true);
+    }
+}

@@ -1,0 +1,480 @@
+package io.synap.replication.raft;
+
+import java.io.File;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.client.RaftClientConfigKeys;
+import org.apache.ratis.client.api.GroupManagementApi;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.proto.RaftProtos.LogInfoProto;
+import org.apache.ratis.protocol.GroupInfoReply;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.exceptions.TimeoutIOException;
+import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.util.ProtoUtils;
+import org.apache.ratis.util.TimeDuration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends RPCs to the members of one Raft group: at first those of cluster.nodes, then those of the Raft configuration.
+ * Thread-safe; the RPCs block.
+ */
+public final class RaftGroupClient {
+    /**
+     * Certificates for the connections between members, in PEM files.
+     *
+     * @param authorities those that have signed the members' certificates
+     */
+    public record Tls(File key, File certificate, File authorities) {}
+
+    /** How far the bootstrap of a server's cluster is. */
+    public enum BootstrapStage {
+        /** The server belongs to none. */
+        NONE,
+        /** It waits for the first election. */
+        BOOTSTRAPPING,
+        /** It has log entries. */
+        EXISTS
+    }
+
+    /** Another server wants to bootstrap a cluster with other members. */
+    static final class MemberListMismatchException extends IOException {
+        MemberListMismatchException(String name) {
+            super(name
+                    + " has another list of members (cluster.nodes); start it again with the same list as this server,"
+                    + " and with an empty folder (--data)");
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(RaftGroupClient.class);
+    /** The prefix of a leadership transfer request; the client id follows. */
+    static final String TRANSFER = "hand over ";
+
+    /** As {@link #TRANSFER}, with the successor first. A version that does not know it responds with its {@link MemberStatus}. */
+    static final String TRANSFER_TO = "transfer to ";
+
+    /** The prefix of a divergence report; the term, the entry number and the member's name follow. */
+    static final String DIVERGED = "differs ";
+
+    private static final long STATUS_MILLIS_MAX = 1_000;
+    static final TimeDuration REPLY_TIME_MAX = TimeDuration.valueOf(3, TimeUnit.SECONDS);
+    /** A new member has to catch up in this time, and another leader has to be found. */
+    private static final TimeDuration CHANGE_TIME_MAX = TimeDuration.valueOf(10, TimeUnit.SECONDS);
+
+    private final @Nullable Tls tls;
+    private final TlsFailureLogger tlsFailures = new TlsFailureLogger();
+    private volatile RaftGroup raft;
+
+    public RaftGroupClient(List<ClusterMember> members, @Nullable Tls tls) {
+        this.tls = tls;
+        // Only the bootstrap member's id counts; the others adopt it.
+        this.raft = RaftGroup.valueOf(RaftGroupId.randomId(), peers(members));
+    }
+
+    static List<RaftPeer> peers(List<ClusterMember> members) {
+        return members.stream()
+                .map(each -> RaftPeer.newBuilder()
+                        .setId(each.id())
+                        .setAddress(each.address())
+                        .build())
+                .toList();
+    }
+
+    List<ClusterMember> members() {
+        return members(raft.getPeers());
+    }
+
+    static List<ClusterMember> members(Collection<RaftPeer> peers) {
+        return peers.stream()
+                .map(each -> new ClusterMember(ClusterMember.name(each.getId()), each.getAddress()))
+                .sorted(Comparator.comparing(ClusterMember::name))
+                .toList();
+    }
+
+    /** The member that chooses the id of a new cluster. */
+    String bootstrapMember() {
+        return members().getFirst().name();
+    }
+
+    /** The voters of a new cluster. Further members become spares. */
+    List<ClusterMember> initialVoters() {
+        return members().stream().limit(VoterPromotion.VOTERS_MAX).toList();
+    }
+
+    RaftGroup raft() {
+        return raft;
+    }
+
+    /** Asks the other members at the same time for their cluster. Those that do not answer, or have none, are left out. */
+    Map<String, RaftGroupId> clusterIds(String self) {
+        Map<String, RaftGroupId> ids = new ConcurrentSkipListMap<>();
+        callOthers(self, other -> clusterId(other).ifPresent(id -> ids.put(other.name(), id)));
+        return ids;
+    }
+
+    /** The cluster that a member belongs to, if any. */
+    Optional<RaftGroupId> clusterId(ClusterMember member) throws IOException {
+        return call(
+                        member.name(),
+                        client -> client.getGroupManagementApi(member.id()).list())
+                .getGroupIds()
+                .stream()
+                .findFirst();
+    }
+
+    @FunctionalInterface
+    interface MemberRpc {
+        void call(ClusterMember member) throws IOException;
+    }
+
+    /** Calls all other members at the same time, and waits until each has answered or failed. */
+    void callOthers(String self, MemberRpc rpc) {
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (ClusterMember other : others(self)) {
+                executor.execute(() -> {
+                    try {
+                        rpc.call(other);
+                    } catch (IOException unreachable) {
+                        LOG.debug("{} does not answer", other.name(), unreachable);
+                    }
+                });
+            }
+        }
+    }
+
+    /** The same cluster with some of the members; others join later. */
+    RaftGroup withMembers(List<ClusterMember> first) {
+        return RaftGroup.valueOf(raft.getGroupId(), peers(first));
+    }
+
+    /** Sets the cluster id; the members are not known yet. */
+    void setClusterId(RaftGroupId id) {
+        raft = RaftGroup.valueOf(id, raft.getPeers());
+    }
+
+    /** Sets the members, unless the list is empty. */
+    void setMembers(Collection<RaftPeer> members) {
+        if (!members.isEmpty()) {
+            raft = RaftGroup.valueOf(raft.getGroupId(), members);
+        }
+    }
+
+    /** Sets the members to the voters of this status. For a server that receives no entries. */
+    public void setMembers(ClusterStatus status) {
+        setMembers(peers(status.voters()));
+    }
+
+    /** The members except one. */
+    public List<ClusterMember> others(String self) {
+        return members().stream().filter(each -> !each.name().equals(self)).toList();
+    }
+
+    /** @throws IllegalArgumentException if no member has this name */
+    public ClusterMember member(String name) {
+        return members().stream()
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("no member has the name " + name));
+    }
+
+    Parameters parameters() {
+        Parameters parameters = new Parameters();
+        Tls files = tls;
+        if (files != null) {
+            GrpcTlsConfig config = new GrpcTlsConfig(files.key(), files.certificate(), files.authorities(), true);
+            GrpcConfigKeys.TLS.setConf(parameters, config);
+        }
+        return parameters;
+    }
+
+    /** Warns if the others cannot accept the certificate of this server: then it cannot ask itself either. */
+    public void checkCertificate(ClusterMember self) {
+        try {
+            if (tls != null) {
+                var _ = new RaftGroupClient(List.of(self), tls).discover(self);
+            }
+        } catch (IOException unreachable) {
+            LOG.debug("this server does not answer itself", unreachable);
+        }
+    }
+
+    /** Fetches the status of a member. */
+    public MemberStatus call(String name) throws IOException {
+        return MemberStatus.parse(call(name, Message.EMPTY, REPLY_TIME_MAX));
+    }
+
+    /**
+     * Transfers the leadership, if this member leads.
+     *
+     * @param client the connection of the client of that member that wants it; 0 for none
+     */
+    public void transferLeadership(String name, long client) throws IOException {
+        var _ = call(name, Message.valueOf(TRANSFER + client), CHANGE_TIME_MAX);
+    }
+
+    /** As {@link #transferLeadership(String, long)}, to one voter. */
+    public void transferLeadership(String name, long client, String successor) throws IOException {
+        if (!call(name, Message.valueOf(TRANSFER_TO + successor + " " + client), CHANGE_TIME_MAX)
+                .isEmpty()) {
+            throw new IOException("the version of " + name + " cannot choose its successor; drain it without one");
+        }
+    }
+
+    /** Whether an RPC has timed out or lost its connection, so that the member can have executed it. */
+    public static boolean isOutcomeUnknown(IOException failure) {
+        return failure instanceof TimeoutIOException || failure.getCause() instanceof StatusRuntimeException;
+    }
+
+    /**
+     * Tells a member that the data of another one differs from the leader's after an entry.
+     *
+     * @param term in which the entry's operations were executed
+     * @return whether that member has compared its data after the entry, and has the leader's
+     */
+    public boolean reportDivergence(String name, String diverged, long term, long number) throws IOException {
+        Message query = Message.valueOf(DIVERGED + term + " " + number + " " + diverged);
+        return Boolean.parseBoolean(call(name, query, REPLY_TIME_MAX));
+    }
+
+    /** Opens a connection to a member, for a server of another group. {@link #discover} comes first. */
+    public GroupRpcConnection connect(String name, Duration timeout) {
+        TimeDuration millis = TimeDuration.valueOf(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        return new GroupRpcConnection(client(name, millis), member(name).id());
+    }
+
+    /** Another group, which is asked with the certificates of this one. */
+    public RaftGroupClient other(List<ClusterMember> members) {
+        return new RaftGroupClient(members, tls);
+    }
+
+    /** The spares that report to a leader. */
+    public List<SpareStatus> spares(String leader) throws IOException {
+        return SpareStatus.parse(membershipRpc(leader, SpareStatus.REQUEST));
+    }
+
+    /** Sends a membership RPC. The response is empty if the member's version does not know it. */
+    String membershipRpc(String name, String query) throws IOException {
+        return call(name, client -> membershipRpc(client, member(name), query));
+    }
+
+    static String membershipRpc(RaftClient client, ClusterMember member, String query) throws IOException {
+        Message request =
+                Message.valueOf(GroupRpcConnection.PREFIX.toStringUtf8() + MembershipRpcHandler.PREFIX + query);
+        // A member that has just started responds too, although it has no commit index yet.
+        String response = send(client, member, request, -1);
+        return response.startsWith(MembershipRpcHandler.PREFIX)
+                ? response.substring(MembershipRpcHandler.PREFIX.length())
+                : "";
+    }
+
+    private String call(String name, Message request, TimeDuration timeout) throws IOException {
+        return call(name, timeout, client -> send(client, member(name), request, 0));
+    }
+
+    /** @param commitIndexMin the member refuses if its commit index is lower */
+    static String send(RaftClient client, ClusterMember member, Message request, long commitIndexMin)
+            throws IOException {
+        RaftClientReply reply = client.io().sendStaleRead(request, commitIndexMin, member.id());
+        if (!reply.isSuccess()) {
+            throw new IOException(member.name() + " refuses: " + reason(reply), reply.getException());
+        }
+        return reply.getMessage().getContent().toStringUtf8();
+    }
+
+    private static String reason(RaftClientReply reply) {
+        Throwable reason = reply.getException();
+        while (reason != null && reason.getCause() != null) {
+            reason = reason.getCause();
+        }
+        return reason == null ? "no reason given" : String.valueOf(reason.getMessage());
+    }
+
+    /**
+     * Asks all members at the same time.
+     *
+     * @throws IOException if none answers
+     */
+    public ClusterStatus status() throws IOException {
+        return status(members());
+    }
+
+    ClusterStatus status(List<ClusterMember> some) throws IOException {
+        List<CompletableFuture<@Nullable GroupInfoReply>> asked =
+                some.stream().map(this::fetchGroupInfo).toList();
+        List<GroupInfoReply> responses = new ArrayList<>();
+        for (CompletableFuture<@Nullable GroupInfoReply> each : asked) {
+            GroupInfoReply response = each.join();
+            if (response != null) {
+                responses.add(response);
+            }
+        }
+        if (responses.isEmpty()) {
+            throw new IOException("no member answers that belongs to the cluster; it is founded when all members run");
+        }
+        return ClusterStatus.of(responses);
+    }
+
+    private CompletableFuture<@Nullable GroupInfoReply> fetchGroupInfo(ClusterMember member) {
+        CompletableFuture<@Nullable GroupInfoReply> response = new CompletableFuture<>();
+        Thread.ofVirtual().name("synap-cluster-status").start(() -> {
+            try {
+                response.complete(call(
+                        member.name(),
+                        client -> client.getGroupManagementApi(member.id()).info(raft.getGroupId())));
+            } catch (IOException | RuntimeException unreachable) {
+                LOG.debug("{} does not answer", member.name(), unreachable);
+                response.complete(null);
+            }
+        });
+        return response.completeOnTimeout(null, STATUS_MILLIS_MAX, TimeUnit.MILLISECONDS);
+    }
+
+    /** Asks a member which cluster it belongs to. If it belongs to one, that is the cluster of this group from here on. */
+    public BootstrapStage discover(ClusterMember member) throws IOException {
+        Optional<GroupInfoReply> response = call(member.name(), client -> {
+            GroupManagementApi groups = client.getGroupManagementApi(member.id());
+            List<RaftGroupId> ids = groups.list().getGroupIds();
+            return ids.isEmpty() ? Optional.empty() : Optional.of(groups.info(ids.getFirst()));
+        });
+        if (response.isEmpty()) {
+            return BootstrapStage.NONE;
+        }
+        GroupInfoReply found = response.get();
+        List<RaftPeer> peers = found.getConf()
+                .map(members -> ProtoUtils.toRaftPeers(members.getPeersList()))
+                .orElse(List.of());
+        LogInfoProto log = found.getLogInfoProto();
+        boolean exists = log.hasLastEntry() || log.hasLastSnapshot();
+        if (!exists && peers.isEmpty()) {
+            return BootstrapStage.NONE;
+        }
+        if (!exists && !members(peers).equals(initialVoters())) {
+            throw new MemberListMismatchException(member.name());
+        }
+        setClusterId(found.getGroup().getGroupId());
+        setMembers(peers);
+        return exists ? BootstrapStage.EXISTS : BootstrapStage.BOOTSTRAPPING;
+    }
+
+    /** Whether the others have a leader without this server, so that they have everything that was acknowledged. */
+    boolean hasLeaderWithout(String self) {
+        for (ClusterMember other : others(self)) {
+            try {
+                if (discover(other) == BootstrapStage.EXISTS) {
+                    ClusterStatus status = status();
+                    return !status.leader().equals(self)
+                            && status.member(status.leader())
+                                    .filter(ClusterStatus.MemberProgress::reachable)
+                                    .isPresent();
+                }
+            } catch (IOException unreachable) {
+                LOG.debug("{} does not answer", other.name(), unreachable);
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Changes the Raft configuration by compare-and-set. A new member has to catch up first.
+     *
+     * @throws IOException if the leader refuses, or is none any more
+     */
+    public void changeMembers(List<ClusterMember> next, ClusterStatus current) throws IOException {
+        try {
+            setConfiguration(next, current);
+        } catch (IOException refused) {
+            // A leader of Ratis can go on sending to a member that was removed while it failed. After an attempt
+            // to add that member again, it refuses every change in this way for as long as it leads.
+            if (String.valueOf(refused.getMessage()).startsWith(IllegalStateException.class.getName())) {
+                LOG.warn(
+                        "{} cannot change the members any more, so another member has to lead",
+                        current.leader(),
+                        refused);
+                transferLeadership(current.leader(), 0);
+            }
+            throw refused;
+        }
+    }
+
+    /** Removes a member for good, as {@link #changeMembers} does: it does not return as a spare. */
+    public void remove(String name, ClusterStatus current) throws IOException {
+        MatchIndexes matchIndexes = MatchIndexes.fetch(this, current.leader());
+        matchIndexes.exchangeWithOthers(this, name);
+        matchIndexes.markRemoved(name);
+        matchIndexes.exchangeWithOthers(this, name);
+        changeMembers(current.without(name), current);
+    }
+
+    private void setConfiguration(List<ClusterMember> next, ClusterStatus current) throws IOException {
+        var _ = call(current.leader(), CHANGE_TIME_MAX, client -> {
+            RaftClientReply reply = client.admin()
+                    .setConfiguration(SetConfigurationRequest.Arguments.newBuilder()
+                            .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+                            .setServersInCurrentConf(peers(current.voters()))
+                            .setServersInNewConf(peers(next))
+                            .build());
+            if (!reply.isSuccess()) {
+                throw new IOException("the leader refuses: " + reason(reply), reply.getException());
+            }
+            return true;
+        });
+    }
+
+    @FunctionalInterface
+    interface ClientRpc<T> {
+        T call(RaftClient client) throws IOException;
+    }
+
+    private <T> T call(String name, ClientRpc<T> query) throws IOException {
+        return call(name, REPLY_TIME_MAX, query);
+    }
+
+    private <T> T call(String name, TimeDuration timeout, ClientRpc<T> query) throws IOException {
+        try (RaftClient client = client(name, timeout)) {
+            T response = query.call(client);
+            tlsFailures.onResponse(name);
+            return response;
+        } catch (IOException unreachable) {
+            tlsFailures.onFailure(name, unreachable);
+            throw unreachable;
+        } catch (RuntimeException unreachable) { // the transport throws these
+            tlsFailures.onFailure(name, unreachable);
+            throw new IOException(name + " does not answer", unreachable);
+        }
+    }
+
+    RaftClient client(String member, TimeDuration timeout) {
+        RaftProperties properties = new RaftProperties();
+        RaftClientConfigKeys.Rpc.setRequestTimeout(properties, timeout);
+        return RaftClient.newBuilder()
+                .setProperties(properties)
+                .setLeaderId(member(member).id())
+                .setParameters(parameters())
+                .setRaftGroup(raft)
+                .setRetryPolicy(RetryPolicies.noRetry())
+                .build();
+    }
+}

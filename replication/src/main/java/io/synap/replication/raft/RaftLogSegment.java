@@ -1,0 +1,268 @@
+package io.synap.replication.raft;
+
+import io.synap.replication.corruption.CorruptDataException;
+import java.io.ByteArrayInputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A segment file of the Raft log. A member that was killed, or lost power, may leave the last one incomplete, with
+ * zeros for what was not written. It was not acknowledged, so it can be removed; Ratis itself would refuse to start.
+ */
+final class RaftLogSegment {
+    @FunctionalInterface
+    interface Visitor {
+        void accept(LogEntryProto entry) throws IOException;
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(RaftLogSegment.class);
+    private static final String OPEN = "log_inprogress_";
+    private static final Pattern CLOSED = Pattern.compile("log_\\d+-(\\d+)");
+    /** That of CRC32C, with the bits in the order in which it takes them. */
+    private static final int POLYNOMIAL = 0x82f63b78;
+
+    private static final int DEPTH = 3;
+    private static final int HEADER_BYTES = 8;
+    private static final int LENGTH_BYTES_MAX = 3;
+    private static final int CHECKSUM_BYTES = 4;
+    private static final int ENTRY_BYTES_MAX = 2 << 20;
+
+    /** Disks write these as a whole. */
+    private static final int SECTOR_BYTES = 512;
+
+    private final Path path;
+    private final byte[] bytes;
+
+    private RaftLogSegment(Path path) throws IOException {
+        this.path = path;
+        this.bytes = Files.readAllBytes(path);
+    }
+
+    /**
+     * Removes incomplete entries at the end, and the file if the data directory has everything in it and later entries,
+     * from a full sync: Ratis would append the next entry to it and fail, because those between are missing.
+     *
+     * @param folder where Ratis keeps its files
+     * @param applied the last entry that the data directory contains; -1 for none
+     * @return the last entry that the data directory or the files contain; -1 for none
+     * @throws CorruptDataException if an entry was changed after it was written
+     */
+    static long repair(Path folder, long applied) throws IOException {
+        List<Path> open;
+        try (Stream<Path> files = Files.find(
+                folder, DEPTH, (path, _) -> path.getFileName().toString().startsWith(OPEN))) {
+            open = files.toList();
+        }
+        long last = Math.max(applied, lastPurgeableIndex(folder, 0, 0));
+        for (Path each : open) {
+            long first = Long.parseLong(each.getFileName().toString().substring(OPEN.length()));
+            long next = first + new RaftLogSegment(each).repair(applied - first);
+            last = Math.max(last, next - 1);
+            if (next <= applied) {
+                LOG.info("{} is not needed any more, because a full sync has replaced its entries", each);
+                Files.delete(each);
+            }
+        }
+        return last;
+    }
+
+    /** The files that can have entries after an index, in order. */
+    static List<Path> after(Path folder, long index) throws IOException {
+        try (Stream<Path> files = Files.find(folder, DEPTH, (path, _) -> lastIndexMax(path) > index)) {
+            return files.sorted(Comparator.comparingLong(RaftLogSegment::lastIndexMax))
+                    .toList();
+        }
+    }
+
+    private static long lastIndexMax(Path file) {
+        String name = file.getFileName().toString();
+        Matcher closed = CLOSED.matcher(name);
+        return closed.matches() ? Long.parseLong(closed.group(1)) : name.startsWith(OPEN) ? Long.MAX_VALUE : -1;
+    }
+
+    /**
+     * Passes the complete entries of a file, without changing it.
+     *
+     * @throws CorruptDataException at an entry that was changed after it was written
+     */
+    static void read(Path path, Visitor visitor) throws IOException {
+        RaftLogSegment file = new RaftLogSegment(path);
+        int start = HEADER_BYTES;
+        Entry entry = file.entry(start);
+        while (entry.isIntact()) {
+            visitor.accept(
+                    LogEntryProto.parseDelimitedFrom(new ByteArrayInputStream(file.bytes, start, entry.end() - start)));
+            start = entry.end();
+            entry = file.entry(start);
+        }
+        if (!file.isZero(start, file.bytes.length)) {
+            file.ensureTorn(start, entry, true);
+        }
+    }
+
+    /** The last entry of the newest file after which there are at least so many bytes or entries; -1 if there is none. */
+    static long lastPurgeableIndex(Path folder, long bytes, long entries) {
+        TreeMap<Long, Long> sizes = new TreeMap<>();
+        for (File group : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
+            // As File, because Ratis renames and deletes them meanwhile.
+            for (File each : Objects.requireNonNullElse(new File(group, "current").listFiles(), new File[0])) {
+                Matcher name = CLOSED.matcher(each.getName());
+                if (name.matches()) {
+                    sizes.put(Long.parseLong(name.group(1)), each.length());
+                }
+            }
+        }
+        long after = 0;
+        for (Map.Entry<Long, Long> each : sizes.descendingMap().entrySet()) {
+            if (after >= bytes || sizes.lastKey() - each.getKey() >= entries) {
+                return each.getKey();
+            }
+            after += each.getValue();
+        }
+        return -1;
+    }
+
+    /**
+     * Returns how many entries are left.
+     *
+     * @param applied the position of the last entry that the data directory contains
+     */
+    private int repair(long applied) throws IOException {
+        int entries = 0;
+        int end = HEADER_BYTES;
+        Entry entry = entry(end);
+        while (entry.isIntact()) {
+            entries++;
+            end = entry.end();
+            entry = entry(end);
+        }
+        if (isZero(end, bytes.length)) {
+            rewrite(end, bytes.length);
+            return entries;
+        }
+        ensureTorn(end, entry, entries <= applied);
+        LOG.warn("{}: removed an incomplete entry at {}", path, end);
+        rewrite(end, end);
+        return entries;
+    }
+
+    /** @param mustBeLast whether an intact entry after it counts as damage */
+    private void ensureTorn(int start, Entry entry, boolean mustBeLast) throws CorruptDataException {
+        if (!isTorn(start, entry.end()) || hasFlippedBit(start, entry) || (mustBeLast && isFollowed(entry))) {
+            throw new CorruptDataException(path, start, "an entry of the cluster is damaged");
+        }
+    }
+
+    /**
+     * Ratis takes all entries that it finds for durable. But the member can have ended before it synced them, or after a failed
+     * sync, whose pages Linux treats as written. So they are written again.
+     */
+    private void rewrite(int end, int size) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.write(bytes, 0, Math.min(end, size));
+            file.setLength(size);
+            file.getFD().sync();
+        }
+    }
+
+    /**
+     * @param end where it ends, with its checksum; beyond the file if that is too short
+     * @param difference the bits in which its checksum is wrong; 0 also if it has none
+     */
+    private record Entry(int end, boolean isIntact, int difference) {}
+
+    /** An entry has its length in the format of Protocol Buffers, its bytes, and the checksum of both. */
+    private Entry entry(int start) {
+        int length = 0;
+        int at = start;
+        for (int shift = 0; at < bytes.length && shift < Integer.SIZE; shift += 7) {
+            length |= (bytes[at] & 0x7f) << shift;
+            if (bytes[at++] >= 0) {
+                break;
+            }
+        }
+        long end = (long) at + Math.max(0, length) + CHECKSUM_BYTES;
+        if (length <= 0 || end > bytes.length) {
+            return new Entry((int) Math.min(end, Integer.MAX_VALUE), false, 0);
+        }
+        int checked = (int) end - CHECKSUM_BYTES;
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes, start, checked - start);
+        int difference = (int) checksum.getValue() ^ ByteBuffer.wrap(bytes).getInt(checked);
+        return new Entry((int) end, difference == 0, difference);
+    }
+
+    /** Whether one changed bit explains what is wrong. Zeros in an entry do not prove that it was not written. */
+    private boolean hasFlippedBit(int start, Entry entry) {
+        for (int bit = 0; bit < Byte.SIZE * LENGTH_BYTES_MAX && start + bit / Byte.SIZE < bytes.length; bit++) {
+            byte mask = (byte) (1 << bit % Byte.SIZE);
+            bytes[start + bit / Byte.SIZE] ^= mask;
+            boolean explains = entry(start).isIntact();
+            bytes[start + bit / Byte.SIZE] ^= mask;
+            if (explains) {
+                return true;
+            }
+        }
+        if (entry.difference() == 0) {
+            return false;
+        }
+        // What a changed bit does to a checksum depends only on its distance from the end.
+        int effect = 1;
+        for (long bit = 0; bit < (long) Byte.SIZE * (entry.end() - start - CHECKSUM_BYTES); bit++) {
+            effect = (effect >>> 1) ^ (-(effect & 1) & POLYNOMIAL);
+            if (effect == entry.difference()) {
+                return true;
+            }
+        }
+        return Integer.bitCount(entry.difference()) == 1 && isFollowed(entry);
+    }
+
+    /** Whether a part of an entry was never written: its end is missing, or one of its sectors has only zeros. */
+    private boolean isTorn(int start, int end) {
+        if (end > bytes.length) {
+            return bytes.length - start <= ENTRY_BYTES_MAX;
+        }
+        if (bytes[end - 1] == 0) {
+            return true;
+        }
+        int from = start;
+        while (from < end) {
+            int next = Math.min(end, from - from % SECTOR_BYTES + SECTOR_BYTES);
+            if (isZero(from, next)) {
+                return true;
+            }
+            from = next;
+        }
+        return false;
+    }
+
+    /** Whether there is an intact entry after it. A disk can write those that were not acknowledged in any order. */
+    private boolean isFollowed(Entry entry) {
+        return entry.end() < bytes.length && entry(entry.end()).isIntact();
+    }
+
+    private boolean isZero(int from, int to) {
+        for (int i = from; i < to; i++) {
+            if (bytes[i] != 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,117 @@
+package io.synap.replication.raft;
+
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.CommittedEntryApplier;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries of a stopped member's Raft log that its operation log lacks. A follower learns of a commit only after the leader has
+ * acknowledged it, so the tail can contain acknowledged writes, and also writes that were never committed. Confined to one thread.
+ */
+public final class RaftLogTail {
+    /**
+     * The content of a tail.
+     *
+     * @param term of the last entry
+     * @param index of the last entry; -1 for none
+     * @param timeMillis the cluster's time at the last entry; 0 if it is not known
+     * @param damage why the entries after the last one cannot be read; empty if there are none
+     */
+    public record Summary(long term, long index, long operations, long timeMillis, String damage) {
+        /** The lines that a user of the tail must read. */
+        public List<String> warnings() {
+            List<String> all = new ArrayList<>();
+            if (operations > 0) {
+                all.add(operations
+                        + " operations come from the tail of the Raft log; they may include writes that were"
+                        + " never acknowledged");
+            }
+            if (!damage.isEmpty()) {
+                all.add("the Raft log is unusable after entry " + index + ", so acknowledged writes may be missing: "
+                        + damage);
+            }
+            return all;
+        }
+    }
+
+    /** For an operation log to which one thread appends a tail. */
+    public static final LogOptions LOG_OPTIONS =
+            new LogOptions(FsyncPolicy.OS, 1 << 20, 64 << 10, 2, 64 << 20, 64 << 20, 1_000);
+
+    private final CommittedEntryApplier entries;
+    private final CommittedEntryApplier.RecordSink sink;
+    private long term;
+    private long index = -1;
+    private long operations;
+
+    private RaftLogTail(CommittedEntryApplier entries, CommittedEntryApplier.RecordSink sink) {
+        this.entries = entries;
+        this.sink = sink;
+    }
+
+    /**
+     * Passes the records of the tail in order, by the same rules as a running member. It changes no file.
+     *
+     * @param logged the sequences that the operation log has
+     */
+    public static Summary read(
+            FileStore files, Path directory, SequenceVector logged, CommittedEntryApplier.RecordSink sink)
+            throws IOException {
+        try (CommittedEntryApplier entries = new CommittedEntryApplier(logged)) {
+            RaftLogTail tail = new RaftLogTail(entries, sink);
+            String damage = "";
+            try {
+                // During a full sync the data comes from another member, and the Raft log is outdated.
+                if (files.exists(directory.resolve(AppliedIndex.RAFT_DIRECTORY))
+                        && !ReplicaOfState.hasFollowed(files, directory)) {
+                    tail.readAfter(AppliedIndex.read(files, directory), directory, logged);
+                }
+            } catch (CorruptDataException damaged) {
+                damage = damaged.describe();
+            }
+            return new Summary(tail.term, tail.index, tail.operations, entries.time(), damage);
+        }
+    }
+
+    private void readAfter(@Nullable AppliedIndex applied, Path directory, SequenceVector logged) throws IOException {
+        AppliedIndex appliedIndex = applied == null ? new AppliedIndex(0, -1, 0, 0, SequenceVector.ZERO) : applied;
+        term = appliedIndex.term();
+        index = appliedIndex.index();
+        appliedIndex.ensureLogged(logged, directory);
+        entries.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
+        for (Path file : RaftLogSegment.after(directory.resolve(AppliedIndex.RAFT_DIRECTORY), index)) {
+            RaftLogSegment.read(file, entry -> take(file, entry));
+        }
+    }
+
+    private void take(Path file, LogEntryProto entry) throws IOException {
+        // A full sync can leave uncommitted entries of an earlier term behind.
+        if (entry.getIndex() <= index || entry.getTerm() < term) {
+            return;
+        }
+        if (entry.getIndex() != index + 1) {
+            throw new CorruptDataException(file, 0, "entry " + (index + 1) + " is missing");
+        }
+        if (entry.hasStateMachineLogEntry()
+                && entries.accept(
+                        entry.getTerm(),
+                        entry.getStateMachineLogEntry().getLogData().toByteArray())) {
+            entries.apply(false, record -> {
+                sink.accept(record);
+                operations += record.count();
+            });
+        }
+        term = entry.getTerm();
+        index = entry.getIndex();
+    }
+}

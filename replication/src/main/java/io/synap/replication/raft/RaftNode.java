@@ -1,0 +1,472 @@
+package io.synap.replication.raft;
+
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.replica.ReplicationStorage;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.ratis.RaftConfigKeys;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.GroupInfoRequest;
+import org.apache.ratis.protocol.GroupManagementRequest;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.storage.RaftStorage.StartupOption;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.AtomicFileOutputStream;
+import org.apache.ratis.util.FileUtils;
+import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** This server's Raft node. Thread-safe. Ratis provides the Raft log, leader election and the transport. */
+public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
+    /** The transport of Ratis logs by itself. Kept here, because unused loggers lose their level. */
+    private static final java.util.logging.Logger TRANSPORT =
+            java.util.logging.Logger.getLogger("org.apache.ratis.thirdparty");
+
+    static {
+        TRANSPORT.setLevel(java.util.logging.Level.SEVERE);
+    }
+
+    /** The most that Ratis reads at once. It cannot read the end of a log that has an entry of more than half of this. */
+    static final String READ_BYTES_MAX = "3MB";
+
+    private static final int OUTSTANDING_APPENDS_MAX = 4;
+    private static final String REMOVED = "consensus-removed";
+    private static final String CURRENT = "current";
+
+    /** Where Ratis keeps the last configuration entry. */
+    private static final String MEMBERS = CURRENT + "/raft-meta.conf";
+
+    private static final long TRANSFER_MILLIS_MAX = 1_000;
+
+    private final ReplicatedLog log;
+    private final RaftGroupClient group;
+    private final RaftServer server;
+    private final RaftStateMachine stateMachine;
+    /** New for each leadership, so that no reply to an earlier one can be mistaken for one of this. */
+    private volatile ClientId client = ClientId.randomId();
+
+    private final AtomicLong calls = new AtomicLong();
+    private final MembershipMonitor monitor;
+    private @Nullable ClusterJoiner joiner;
+
+    private RaftNode(
+            ReplicatedLog log,
+            RaftGroupClient group,
+            RaftStateMachine stateMachine,
+            RaftServer server,
+            MembershipMonitor monitor) {
+        this.stateMachine = stateMachine;
+        this.log = log;
+        this.group = group;
+        this.server = server;
+        this.monitor = monitor;
+    }
+
+    /**
+     * Starts the node. A directory without an applied index votes only if all others are new too; otherwise it may have
+     * lost acknowledged entries, so it needs a full sync first.
+     *
+     * @param name the name of this member
+     * @param host the address to listen on
+     * @param keepsData whether the cluster can be bootstrapped with the data of this server
+     * @param memberStatus builds this member's status from its applied index
+     */
+    public static RaftNode start(
+            RaftGroupClient group,
+            String name,
+            String host,
+            boolean keepsData,
+            VoterPromotion promotion,
+            ReplicationStorage data,
+            ReplicatedLog log,
+            ReplicatedLog.Replayer replayer,
+            RoleListener roleListener,
+            Function<@Nullable AppliedIndex, MemberStatus> memberStatus)
+            throws IOException {
+        Path directory = data.directory();
+        RecoveryFence.ensureOpen(data.files(), directory);
+        RaftGroupId id = clusterIdOf(data.files(), directory);
+        AppliedIndex appliedIndex = appliedIndexOf(data, id, keepsData, group, name);
+        // The others get the data before the first entry by a full sync, and join then.
+        boolean alone = AppliedIndex.BOOTSTRAP.equals(appliedIndex);
+        boolean catchingUp = id != null && promotion.isJoining();
+        ClusterMember self = group.member(name);
+        ensurePortFree(host, self.port());
+        MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener);
+        RaftStateMachine stateMachine =
+                new RaftStateMachine(group, log, data.files(), directory, replayer, rpcHandler, memberStatus);
+        RaftServer.Builder builder = builder(
+                        group, self, host, directory, stateMachine, new RaftTermGuard(log::stepDown))
+                .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
+        long last = -1;
+        if (id != null) {
+            group.setClusterId(id);
+            last = RaftLogSegment.repair(
+                    directory.resolve(AppliedIndex.RAFT_DIRECTORY), appliedIndex == null ? -1 : appliedIndex.index());
+        }
+        if (id != null || alone) {
+            // The list of the configuration would let a server vote that has not been added yet.
+            builder.setGroup(group.withMembers(catchingUp ? List.of() : alone ? List.of(self) : group.initialVoters()));
+        }
+        RaftServer server = builder.build();
+        MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, rpcHandler);
+        RaftNode started = new RaftNode(log, group, stateMachine, server, monitor);
+        try {
+            if (id != null) {
+                monitor.ensureNotRolledBack(last);
+            }
+            server.start();
+            if (id != null && !catchingUp) {
+                started.loadConfiguration(id, self, roleListener);
+            }
+        } catch (IOException | RuntimeException failed) {
+            server.close();
+            throw failed;
+        }
+        monitor.start(id != null || alone);
+        if (catchingUp || (id == null && !alone)) {
+            started.join(
+                    self,
+                    ClusterJoiner.JoinState.of(catchingUp, appliedIndex != null),
+                    memberStatus.apply(null),
+                    promotion,
+                    roleListener,
+                    data);
+        } else {
+            monitor.promoted();
+        }
+        return started;
+    }
+
+    /** Ratis would end the whole process if it cannot listen. */
+    private static void ensurePortFree(String host, int port) throws IOException {
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.bind(new InetSocketAddress(host, port));
+        } catch (IOException refused) {
+            throw new IOException(
+                    "cannot listen for members on " + host + ":" + port + " (" + refused.getMessage()
+                            + "): stop the program that listens there, or correct cluster.host or this server's entry"
+                            + " in cluster.nodes",
+                    refused);
+        }
+    }
+
+    private static RaftServer.Builder builder(
+            RaftGroupClient group,
+            ClusterMember self,
+            String host,
+            Path directory,
+            RaftStateMachine stateMachine,
+            RaftTermGuard guard) {
+        Parameters parameters = group.parameters();
+        parameters.put(RaftTransport.GUARD, guard, RaftTermGuard.class);
+        GrpcConfigKeys.Server.setServicesCustomizer(
+                parameters, (services, _) -> services.intercept(new DurableReplyInterceptor(stateMachine)));
+        return RaftServer.newBuilder()
+                .setStateMachine(stateMachine)
+                .setServerId(self.id())
+                .setParameters(parameters)
+                .setProperties(properties(directory, host, self));
+    }
+
+    private void join(
+            ClusterMember self,
+            ClusterJoiner.JoinState from,
+            MemberStatus own,
+            VoterPromotion promotion,
+            RoleListener roleListener,
+            ReplicationStorage data) {
+        ClusterJoiner.GroupActions entries =
+                new ClusterJoiner.GroupActions(initialGroup -> bootstrap(initialGroup, data), this::addGroup);
+        joiner = new ClusterJoiner(group, self, from, own.capabilities(), promotion, roleListener, monitor, entries);
+        joiner.start();
+    }
+
+    /** The applied index of a directory; the bootstrap index if the cluster begins with its data. */
+    private static @Nullable AppliedIndex appliedIndexOf(
+            ReplicationStorage data, @Nullable RaftGroupId id, boolean keepsData, RaftGroupClient group, String name)
+            throws IOException {
+        AppliedIndex appliedIndex = AppliedIndex.read(data.files(), data.directory());
+        if (appliedIndex != null) {
+            appliedIndex.ensureLogged(data.sequences(), data.directory());
+        }
+        boolean isOlder = appliedIndex == null || appliedIndex.equals(AppliedIndex.BOOTSTRAP);
+        if (id != null || !isOlder || data.sequences().total() == 0) {
+            return appliedIndex;
+        }
+        if (!keepsData) {
+            throw new IOException(
+                    data.directory() + " has data from before the cluster; start with an empty folder (--data),"
+                            + " or let the cluster begin with this data (cluster.keep_data)");
+        }
+        ClusterJoiner.ensureNew(group, name);
+        AppliedIndex.BOOTSTRAP.write(data.files(), data.directory());
+        LOG.info("the cluster begins with the data of this server");
+        return AppliedIndex.BOOTSTRAP;
+    }
+
+    /** The Raft configuration overrides cluster.nodes, which can be older. */
+    private void loadConfiguration(RaftGroupId id, ClusterMember self, RoleListener roleListener) throws IOException {
+        Collection<RaftPeer> members = server.getDivision(id).getRaftConf().getCurrentPeers();
+        for (RaftPeer each : members) {
+            if (ClusterMember.name(each.getId()).equals(self.name())
+                    && !each.getId().equals(self.id())) {
+                throw new MemberDirectoryRepair.AddressChangedException(self, each.getAddress());
+            }
+        }
+        if (members.size() > 1 && group.others(self.name()).isEmpty()) {
+            LOG.warn("cluster.nodes names only this server, so an empty folder would bootstrap a second cluster;"
+                    + " add the other members");
+        }
+        group.setMembers(members);
+        if (!members.isEmpty()
+                && !monitor.isReplaced()
+                && members.stream().noneMatch(each -> each.getId().equals(server.getId()))) {
+            String names = members.stream()
+                    .map(each -> ClusterMember.name(each.getId()))
+                    .collect(Collectors.joining(", "));
+            roleListener.onFailure(new IOException("this server was removed from the cluster of " + names
+                    + ", or has the folder of another server; start it with its own folder, or with an empty one"
+                    + " (--data)"));
+        }
+    }
+
+    /** All members have one history, named after the cluster, so that cursors and replicas can continue on any of them. */
+    private void bootstrap(RaftGroup initialGroup, ReplicationStorage data) throws IOException {
+        UUID id = initialGroup.getGroupId().getUuid();
+        HistoryId shared = new HistoryId(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        var _ = data.manifest()
+                .change(own -> own.following(List.of(new ReplicationHistory(
+                        shared,
+                        new ReplicationHistory.Origin.Initial(),
+                        own.history().startedMillis()))));
+        addGroup(initialGroup);
+    }
+
+    private void addGroup(RaftGroup into) throws IOException {
+        RaftClientReply reply = server.groupManagement(
+                GroupManagementRequest.newAdd(client, server.getId(), calls.incrementAndGet(), into, true));
+        if (!reply.isSuccess()) {
+            throw new IOException("this server cannot join the Raft group", reply.getException());
+        }
+    }
+
+    /**
+     * Stores the Raft configuration after a full sync, which skips the configuration entries. Does nothing for a
+     * directory without a Raft log.
+     *
+     * @param appliedIndex what the full sync contains
+     */
+    public static void installConfiguration(
+            ReplicationStorage data, String self, AppliedIndex appliedIndex, ClusterStatus status) throws IOException {
+        Path directory = data.directory();
+        RaftGroupId id = clusterIdOf(data.files(), directory);
+        if (id == null) {
+            return;
+        }
+        if (status.member(self).isEmpty()) {
+            // It fell behind while it was being added, and joins again.
+            FileUtils.deleteFully(directory.resolve(AppliedIndex.RAFT_DIRECTORY));
+            return;
+        }
+        LogEntryProto entry = LogEntryProto.newBuilder()
+                .setTerm(appliedIndex.term())
+                .setIndex(appliedIndex.index())
+                .setConfigurationEntry(RaftConfigurationProto.newBuilder()
+                        .addAllPeers(ProtoUtils.toRaftPeerProtos(RaftGroupClient.peers(status.voters()))))
+                .build();
+        Path file = folder(directory, id).resolve(MEMBERS);
+        try (OutputStream out = new AtomicFileOutputStream(file.toFile())) {
+            entry.writeTo(out);
+        }
+        data.files().syncDirectory(folder(directory, id).resolve(CURRENT));
+    }
+
+    /** The voters that a directory has last applied. */
+    static List<ClusterMember> storedMembers(Path directory, RaftGroupId id) throws IOException {
+        Path file = folder(directory, id).resolve(MEMBERS);
+        if (!Files.exists(file)) {
+            return List.of();
+        }
+        RaftConfigurationProto stored =
+                LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry();
+        return RaftGroupClient.members(ProtoUtils.toRaftPeers(stored.getPeersList()));
+    }
+
+    /** The Raft storage directory, with the log and the vote. */
+    static Path folder(Path directory, RaftGroupId id) {
+        return directory
+                .resolve(AppliedIndex.RAFT_DIRECTORY)
+                .resolve(id.getUuid().toString());
+    }
+
+    /** The id of the cluster that a directory belongs to; null if it belongs to none. */
+    static @Nullable RaftGroupId clusterIdOf(FileStore files, Path directory) throws IOException {
+        Path folder = directory.resolve(AppliedIndex.RAFT_DIRECTORY);
+        if (!files.exists(folder)) {
+            return null;
+        }
+        try (Stream<Path> groups = Files.list(folder)) {
+            return groups.findFirst()
+                    .map(each -> RaftGroupId.valueOf(
+                            UUID.fromString(each.getFileName().toString())))
+                    .orElse(null);
+        }
+    }
+
+    static RaftProperties properties(Path directory, String host, ClusterMember own) {
+        RaftProperties properties = new RaftProperties();
+        RaftConfigKeys.Rpc.setType(properties, new RaftTransport());
+        GrpcConfigKeys.Server.setHost(properties, host);
+        GrpcConfigKeys.Server.setPort(properties, own.port());
+        RaftServerConfigKeys.setStorageDir(
+                properties,
+                List.of(directory.resolve(AppliedIndex.RAFT_DIRECTORY).toFile()));
+        properties.set(
+                RaftServerConfigKeys.REMOVED_GROUPS_DIR_KEY,
+                directory.resolve(REMOVED).toString());
+        // Composed appends can acknowledge entries that a member does not have on its disk.
+        properties.setBoolean(RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, false);
+        properties.setBoolean(RaftServerConfigKeys.Log.Appender.INSTALL_SNAPSHOT_ENABLED_KEY, false);
+        properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, "1s");
+        properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MAX_KEY, "2s");
+        properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, "1s");
+        properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, "2s");
+        properties.set(RaftServerConfigKeys.Rpc.SLOWNESS_TIMEOUT_KEY, "10s");
+        // Above the timeout: a busy machine is no reason to step down.
+        properties.set(RaftServerConfigKeys.SLEEP_DEVIATION_THRESHOLD_KEY, "10s");
+        // By default Ratis stops for good after a pause of a minute, as in a machine that was suspended.
+        properties.set(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, "3650d");
+        // A member that catches up has all of these full of entries, and a heap of 256 MB.
+        properties.set(RaftServerConfigKeys.Log.SEGMENT_SIZE_MAX_KEY, "8MB");
+        properties.set(RaftServerConfigKeys.Log.PREALLOCATED_SIZE_KEY, "4MB");
+        properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_NUM_MAX_KEY, "2");
+        properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_SIZE_MAX_KEY, "8MB");
+        properties.set(RaftServerConfigKeys.Log.QUEUE_BYTE_LIMIT_KEY, "8MB");
+        properties.set(RaftServerConfigKeys.Log.Appender.BUFFER_BYTE_LIMIT_KEY, READ_BYTES_MAX);
+        // The default waits five seconds after some errors. A member that returns would take itself for cut off
+        // meanwhile.
+        properties.set(RaftServerConfigKeys.Log.Appender.RETRY_POLICY_KEY, "1ms,10, 200ms,1000000");
+        GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, OUTSTANDING_APPENDS_MAX);
+        // Each entry would be followed by one with the commit index, which followers learn from the leader anyway.
+        properties.setBoolean(RaftServerConfigKeys.Log.LOG_METADATA_ENABLED_KEY, false);
+        // RaftStateMachine decides when to checkpoint and purge; Ratis takes a snapshot only when it stops.
+        properties.setInt(RaftServerConfigKeys.Log.PURGE_GAP_KEY, 1);
+        properties.setBoolean(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_ENABLED_KEY, true);
+        properties.setLong(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, Long.MAX_VALUE);
+        // Ratis keeps each reply on the heap for this time, and no entry is proposed twice.
+        properties.set(RaftServerConfigKeys.RetryCache.EXPIRY_TIME_KEY, "1s");
+        // ReplicatedLog has batched the records of an entry already. Without any wait, a member whose disk stalls would
+        // get heartbeats without a pause.
+        properties.set(RaftServerConfigKeys.Log.Appender.WAIT_TIME_MIN_KEY, "200us");
+        return properties;
+    }
+
+    /** This member's local view of the cluster. It does not block. */
+    public ClusterStatus status() throws IOException {
+        return ClusterStatus.of(List.of(server.getGroupInfo(
+                new GroupInfoRequest(client, server.getId(), group.raft().getGroupId(), calls.incrementAndGet()))));
+    }
+
+    /**
+     * Transfers the leadership. Everything that this one has executed must be committed.
+     *
+     * @return whether this member leads no more
+     */
+    public boolean transferLeadership(String successor) throws IOException {
+        // Late responses to this leadership are of no interest.
+        client = ClientId.randomId();
+        stateMachine.leads(false);
+        RaftClientReply reply = server.transferLeadership(new TransferLeadershipRequest(
+                client,
+                server.getId(),
+                group.raft().getGroupId(),
+                calls.incrementAndGet(),
+                group.member(successor).id(),
+                TRANSFER_MILLIS_MAX));
+        if (reply.isSuccess()) {
+            return true;
+        }
+        // First, so that the end of the leadership is not missed.
+        stateMachine.leads(true);
+        boolean leads = server.getDivision(group.raft().getGroupId()).getInfo().isLeader();
+        stateMachine.leads(leads);
+        if (leads) {
+            LOG.warn("the leadership transfer to {} has failed", successor, reply.getException());
+        }
+        return !leads;
+    }
+
+    @Override
+    public void propose(byte[] entry) {
+        ClientId sender = client;
+        RaftClientRequest request = RaftClientRequest.newBuilder()
+                .setClientId(sender)
+                .setServerId(server.getId())
+                .setGroupId(group.raft().getGroupId())
+                .setCallId(calls.incrementAndGet())
+                .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)))
+                .setType(RaftClientRequest.writeRequestType())
+                .build();
+        try {
+            var _ = server.submitClientRequestAsync(request).whenComplete((reply, failure) -> {
+                if (sender.equals(client)) {
+                    onProposalReply(reply, failure);
+                }
+            });
+        } catch (IOException refused) {
+            log.stepDown(refused);
+        }
+    }
+
+    /** Commits arrive through the state machine. A failure makes the leader step down; a success means nothing. */
+    private void onProposalReply(@Nullable RaftClientReply reply, @Nullable Throwable failure) {
+        if (failure != null) {
+            log.stepDown(failure);
+        } else if (reply != null && !reply.isSuccess()) {
+            log.stepDown(new IOException("Raft has rejected a proposal", reply.getException()));
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        ClusterJoiner started = joiner;
+        if (started != null) {
+            started.close();
+        }
+        monitor.close();
+        server.close();
+        LOG.debug("left the cluster");
+    }
+}

@@ -1,0 +1,320 @@
+package io.synap.replication.raft;
+
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.ReplicatedLog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.TransactionContext;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
+
+/** The Ratis state machine: applies committed entries to the replicated log, in order. Called by Ratis' threads. */
+final class RaftStateMachine extends BaseStateMachine {
+    /** A Raft snapshot without files: the data directory is the snapshot. */
+    private record DirectoryAsSnapshot(TermIndex termIndex) implements SnapshotInfo {
+        @Override
+        public TermIndex getTermIndex() {
+            return termIndex;
+        }
+
+        @Override
+        public List<FileInfo> getFiles() {
+            return List.of();
+        }
+    }
+
+    /**
+     * Raft log retention. A member needs the entries that arrive while it loads a full sync, or it would need another
+     * one at once.
+     */
+    private static final long RETAINED_BYTES = 256 << 20;
+
+    private static final long RETAINED_ENTRIES = 100_000;
+    private static final long FULL_SYNC_START_SECONDS_MAX = 10;
+    // A checkpoint follows 64 MB or 2,048 entries, which a start applies again.
+    private static final long CHECKPOINT_BYTES = 64 << 20;
+    private static final long ENTRY_BYTES_MIN = CHECKPOINT_BYTES / 2_048;
+
+    private final RaftGroupClient group;
+    private final ReplicatedLog log;
+    private final FileStore files;
+    private final Path directory;
+    private final ReplicatedLog.Replayer replayer;
+    private final RoleListener roleListener;
+    private final Function<@Nullable AppliedIndex, MemberStatus> memberStatus;
+
+    /** The last applied entry that ends at a record boundary; written by the apply thread. */
+    private volatile @Nullable AppliedIndex applied;
+
+    private volatile @Nullable AppliedIndex checkpointed;
+    private volatile boolean leads;
+
+    /** Null until Ratis has opened it. */
+    private volatile @Nullable RaftDirectorySyncer directorySyncer;
+    /** Confined to the apply thread. */
+    private long bytesSinceCheckpoint;
+
+    RaftStateMachine(
+            RaftGroupClient group,
+            ReplicatedLog log,
+            FileStore files,
+            Path directory,
+            ReplicatedLog.Replayer replayer,
+            RoleListener roleListener,
+            Function<@Nullable AppliedIndex, MemberStatus> memberStatus)
+            throws IOException {
+        this.group = group;
+        this.log = log;
+        this.files = files;
+        this.directory = directory;
+        this.replayer = replayer;
+        this.roleListener = roleListener;
+        this.memberStatus = memberStatus;
+        this.checkpointed = AppliedIndex.read(files, directory);
+        this.applied = checkpointed;
+        AppliedIndex appliedIndex = checkpointed;
+        if (appliedIndex == null) {
+            log.continueAfter(0, 0, SequenceVector.ZERO);
+        } else {
+            log.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
+        }
+    }
+
+    @Override
+    public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage) throws IOException {
+        super.initialize(server, group, storage);
+        directorySyncer = new RaftDirectorySyncer(
+                files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime);
+        AppliedIndex appliedIndex = checkpointed;
+        if (appliedIndex != null) {
+            setLastAppliedTermIndex(TermIndex.valueOf(appliedIndex.term(), appliedIndex.index()));
+        }
+    }
+
+    @Override
+    public @Nullable SnapshotInfo getLatestSnapshot() {
+        AppliedIndex appliedIndex = checkpointed;
+        return appliedIndex == null
+                ? null
+                : new DirectoryAsSnapshot(TermIndex.valueOf(appliedIndex.term(), appliedIndex.index()));
+    }
+
+    /** Called before Ratis syncs entries. Their file can be new, and so can the term. */
+    @Override
+    public CompletableFuture<Void> flush(long index) {
+        syncDirectory();
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Makes the last vote and the names of the files durable, or stops this member. */
+    void syncDirectory() {
+        RaftDirectorySyncer open = directorySyncer;
+        try {
+            if (open != null) {
+                open.sync();
+            }
+        } catch (IOException failed) {
+            roleListener.onFailure(failed);
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** Returns no index, because Ratis would delete all entries up to it. */
+    @Override
+    public long takeSnapshot() throws IOException {
+        var _ = checkpoint();
+        return -1;
+    }
+
+    /** Purges the entries that neither this member needs nor, probably, one that returns or joins. */
+    private void purgeLog() throws IOException {
+        long purgeIndex = Math.min(
+                checkpoint(),
+                RaftLogSegment.lastPurgeableIndex(
+                        directory.resolve(AppliedIndex.RAFT_DIRECTORY), RETAINED_BYTES, RETAINED_ENTRIES));
+        if (purgeIndex >= 0) {
+            // Ratis logs a failure, and the next call deletes these too.
+            var _ = division().getRaftLog().purge(purgeIndex);
+        }
+    }
+
+    /** Makes everything durable that was applied; returns the index of the last entry of that, or -1. */
+    long checkpoint() throws IOException {
+        AppliedIndex appliedIndex = applied;
+        if (appliedIndex == null) {
+            return -1;
+        }
+        if (!appliedIndex.equals(checkpointed)) {
+            log.awaitStored();
+            appliedIndex.write(files, directory);
+            checkpointed = appliedIndex;
+        }
+        return appliedIndex.index();
+    }
+
+    @Override
+    public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
+        LogEntryProto entry = transaction.getLogEntry();
+        byte[] content = entry.getStateMachineLogEntry().getLogData().toByteArray();
+        try {
+            if (log.applyCommitted(entry.getTerm(), content, replayer) && log.isBetweenRecords()) {
+                applied = new AppliedIndex(entry.getTerm(), entry.getIndex(), log.term(), log.number(), log.reached());
+            }
+            bytesSinceCheckpoint += Math.max(content.length, ENTRY_BYTES_MIN);
+            if (bytesSinceCheckpoint >= CHECKPOINT_BYTES) {
+                bytesSinceCheckpoint = 0;
+                purgeLog();
+            }
+        } catch (IOException | RuntimeException | Error failed) {
+            roleListener.onFailure(failed);
+            // Ratis only stops if the call itself fails, and must not go on.
+            throw failed instanceof IOException io ? new UncheckedIOException(io) : asUnchecked(failed);
+        }
+        updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+        return CompletableFuture.completedFuture(Message.EMPTY);
+    }
+
+    /** Handles the RPCs between members. The default response is the status of this member. */
+    @Override
+    public CompletableFuture<Message> queryStale(Message request, long indexMin) {
+        if (request.getContent().startsWith(GroupRpcConnection.PREFIX)) {
+            return roleListener
+                    .handleRpc(request.getContent()
+                            .substring(GroupRpcConnection.PREFIX.size())
+                            .asReadOnlyByteBuffer())
+                    .thenApply(response -> Message.valueOf(UnsafeByteOperations.unsafeWrap(response)));
+        }
+        String text = request.getContent().toStringUtf8();
+        if (text.startsWith(RaftGroupClient.TRANSFER)) {
+            long client = Long.parseLong(text.substring(RaftGroupClient.TRANSFER.length()));
+            return roleListener.transferLeadership(client, "").thenApply(done -> Message.EMPTY);
+        }
+        if (text.startsWith(RaftGroupClient.TRANSFER_TO)) {
+            String[] words =
+                    text.substring(RaftGroupClient.TRANSFER_TO.length()).split(" ", 2);
+            return roleListener
+                    .transferLeadership(Long.parseLong(words[1]), words[0])
+                    .thenApply(done -> Message.EMPTY);
+        }
+        if (text.startsWith(RaftGroupClient.DIVERGED)) {
+            String[] words = text.substring(RaftGroupClient.DIVERGED.length()).split(" ", 3);
+            boolean matches = roleListener.onDivergence(words[2], Long.parseLong(words[0]), Long.parseLong(words[1]));
+            return CompletableFuture.completedFuture(Message.valueOf(String.valueOf(matches)));
+        }
+        // A member that copied the bootstrap index would bootstrap the cluster itself.
+        AppliedIndex appliedIndex = AppliedIndex.BOOTSTRAP.equals(applied) ? null : applied;
+        return CompletableFuture.completedFuture(
+                Message.valueOf(memberStatus.apply(appliedIndex).print()));
+    }
+
+    private static RuntimeException asUnchecked(Throwable failed) {
+        if (failed instanceof Error error) {
+            throw error;
+        }
+        return (RuntimeException) failed;
+    }
+
+    /** Whether this member leads, so that it has to load its state again when it steps down. */
+    void leads(boolean now) {
+        leads = now;
+    }
+
+    @Override
+    public void notifyLeaderReady() {
+        leads = true;
+        roleListener.onLeaderReady(division().getInfo().getCurrentTerm());
+    }
+
+    RaftServer.Division division() {
+        try {
+            return getServer().join().getDivision(getGroupId());
+        } catch (IOException gone) {
+            throw new UncheckedIOException(gone);
+        }
+    }
+
+    @Override
+    public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
+        group.setMembers(ProtoUtils.toRaftPeers(members.getPeersList()));
+    }
+
+    /** The others do not count this server as a member any more. */
+    static final class RemovedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        RemovedException() {
+            super("this server was removed from the cluster; to let it join again, start it with an empty folder"
+                    + " (--data)");
+        }
+    }
+
+    /** Called when the others do not count this server as a member any more. */
+    @Override
+    public void notifyServerShutdown(RoleInfoProto role, boolean allServer) {
+        if (!allServer) {
+            roleListener.onFailure(new RemovedException());
+        }
+    }
+
+    @Override
+    public void notifyNotLeader(Collection<TransactionContext> pending) {
+        if (leads) {
+            roleListener.onStepDown();
+        }
+    }
+
+    /** Ratis takes no entry any more after its log has failed, for example on a full disk, and says so only here. */
+    @Override
+    public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
+        roleListener.onFailure(cause);
+    }
+
+    @Override
+    public void notifyFollowerSlowness(RoleInfoProto role, RaftPeer slow) {
+        roleListener.onFollowerUnreachable(ClusterMember.name(slow.getId()));
+    }
+
+    @Override
+    public void notifyLeaderChanged(RaftGroupMemberId group, RaftPeerId leader) {
+        boolean self = leader != null && leader.equals(getId());
+        if (self) {
+            // It has voted for itself, and has sent no entry yet.
+            syncDirectory();
+            LeaderStallWatchdog.watch(division());
+        } else if (leads) {
+            roleListener.onStepDown();
+        } else {
+            roleListener.onLeaderChanged(leader == null ? null : ClusterMember.name(leader));
+        }
+    }
+
+    @Override
+    public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
+        roleListener.onFullSyncNeeded(
+                ClusterMember.name(role.getFollowerInfo().getLeaderInfo().getId()));
+        // The server restarts for the full sync. If that cannot begin, Ratis asks again after this failure.
+        return new CompletableFuture<TermIndex>().orTimeout(FULL_SYNC_START_SECONDS_MAX, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,244 @@
+package io.synap.replication.raft;
+
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.IOUtils;
+import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the term check of a Raft RPC and its action one step. Thread-safe. Decision 59 has the schedules, and
+ * {@code RatisContractTest} pins what this class assumes of Ratis.
+ *
+ * <p>Ratis checks the term of an append under its monitor, and adds the entries to the log outside it. So each RPC that can change the
+ * term or the log holds one lock until Ratis returns. The entries of an append are in the log by then, though not yet on disk. Ratis
+ * itself starts no candidacy during an append.
+ */
+final class RaftTermGuard {
+    @FunctionalInterface
+    private interface Rpc<T> {
+        T call() throws IOException;
+    }
+
+    /** Ratis' request timeout, after which the sender has given up. It is above the election timeout. */
+    private static final long WAIT_SECONDS_MAX = 3;
+
+    private static final long NO_TERM = Long.MAX_VALUE;
+
+    private final ReentrantLock lock = new ReentrantLock(true);
+    private final Consumer<Throwable> restart;
+
+    /** Completes when all appends so far are on disk or have failed. Guarded by the lock. */
+    private CompletableFuture<?> appended = CompletableFuture.completedFuture(true);
+
+    /** The term at the start of the running RPC, if that RPC can wait for an election thread. */
+    private volatile long rpcTerm = NO_TERM;
+
+    /** Why this member must restart before it takes part again. */
+    private volatile @Nullable RuntimeException refusal;
+
+    /** @param restart restarts this member; must not block */
+    RaftTermGuard(Consumer<Throwable> restart) {
+        this.restart = restart;
+    }
+
+    /** The server as the transport must call it. */
+    RaftServer around(RaftServer server) {
+        InvocationHandler handler = (_, method, arguments) -> switch (method.getName()) {
+            case "appendEntriesAsync" -> append(server, (AppendEntriesRequestProto) arguments[0]);
+            case "requestVote" -> vote(server, (RequestVoteRequestProto) arguments[0]);
+            case "installSnapshot" -> installSnapshot(server, (InstallSnapshotRequestProto) arguments[0]);
+            case "startLeaderElection" ->
+                locked(() -> server.startLeaderElection((StartLeaderElectionRequestProto) arguments[0]));
+            default -> delegate(server, method, arguments);
+        };
+        return (RaftServer)
+                Proxy.newProxyInstance(RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, handler);
+    }
+
+    private static Object delegate(RaftServer server, Method method, Object[] arguments) throws Throwable {
+        try {
+            return method.invoke(server, arguments);
+        } catch (InvocationTargetException failed) {
+            throw failed.getTargetException();
+        }
+    }
+
+    private CompletableFuture<AppendEntriesReplyProto> append(RaftServer server, AppendEntriesRequestProto request)
+            throws IOException {
+        // This waits for a group that is being added. Ratis would append later, on another thread.
+        RaftServer.Division member = division(server, request.getServerRequest());
+        long term = request.getLeaderTerm();
+        if (request.getEntriesCount() == 0
+                && member.getInfo().getLifeCycleState().isRunning()
+                && keepsRole(member, term)) {
+            // A follower with a slow disk still answers its leader's heartbeats.
+            return server.appendEntriesAsync(request);
+        }
+        return locked(() -> {
+            if (keepsRole(member, term)) {
+                return appendInOrder(server, request);
+            }
+            return CompletableFuture.completedFuture(endingCandidacy(
+                    member,
+                    term,
+                    () -> IOUtils.getFromFuture(appendInOrder(server, request), () -> "an append"),
+                    reply -> reply.getResult() != AppendResult.NOT_LEADER));
+        });
+    }
+
+    private static boolean keepsRole(RaftServer.Division member, long leaderTerm) {
+        long term = member.getInfo().getCurrentTerm();
+        return leaderTerm < term || (leaderTerm == term && member.getInfo().isFollower());
+    }
+
+    /**
+     * Ratis acknowledges an entry that it receives twice at once. The flush index cannot tell whether that entry is on
+     * disk: until a truncation is done, it counts the truncated entries.
+     */
+    private CompletableFuture<AppendEntriesReplyProto> appendInOrder(
+            RaftServer server, AppendEntriesRequestProto request) throws IOException {
+        CompletableFuture<AppendEntriesReplyProto> reply =
+                server.appendEntriesAsync(request).thenCombine(appended, (own, _) -> own);
+        appended = reply.handle((_, _) -> true);
+        return reply;
+    }
+
+    private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request) throws IOException {
+        Rpc<RequestVoteReplyProto> vote = () -> server.requestVote(request);
+        if (request.getPreVote()) {
+            return locked(vote);
+        }
+        RaftServer.Division member = division(server, request.getServerRequest());
+        return locked(() -> endingCandidacy(
+                member,
+                request.getCandidateTerm(),
+                vote,
+                reply -> reply.getServerReply().getSuccess() || member.getInfo().isFollower()));
+    }
+
+    private InstallSnapshotReplyProto installSnapshot(RaftServer server, InstallSnapshotRequestProto request)
+            throws IOException {
+        RaftServer.Division member = division(server, request.getServerRequest());
+        return locked(() -> endingCandidacy(
+                member,
+                request.getLeaderTerm(),
+                () -> server.installSnapshot(request),
+                reply -> reply.getResult() != InstallSnapshotResult.NOT_LEADER));
+    }
+
+    /**
+     * Runs an RPC that can end a candidacy. Its reply comes only when the thread of that election has ended. That thread does not take
+     * Ratis' monitor, so until then it can overwrite the stored term and vote with earlier ones.
+     *
+     * @param follows whether this member is a follower after this reply
+     */
+    private <T> T endingCandidacy(RaftServer.Division member, long senderTerm, Rpc<T> rpc, Predicate<T> follows)
+            throws IOException {
+        rpcTerm = member.getInfo().getCurrentTerm();
+        try {
+            T reply = rpc.call();
+            long term = Math.min(senderTerm, member.getInfo().getCurrentTerm());
+            if (follows.test(reply) && isOverwritten(member, term)) {
+                throw refuse("an earlier election has overwritten term " + term + " on disk");
+            }
+            return reply;
+        } finally {
+            endRpc();
+        }
+    }
+
+    private static boolean isOverwritten(RaftServer.Division member, long term) throws IOException {
+        if (member.getRaftLog().loadMetadata().getTerm() >= term) {
+            return false;
+        }
+        // Another thread can be between changing the term and storing it, under this monitor.
+        synchronized (member) {
+            return member.getRaftLog().loadMetadata().getTerm() < term;
+        }
+    }
+
+    private synchronized void endRpc() {
+        rpcTerm = NO_TERM;
+        notifyAll();
+        RuntimeException reason = refusal;
+        if (reason != null) {
+            restart.accept(reason);
+        }
+    }
+
+    /**
+     * Must be called before a leader writes its first entry. Ratis does not check the term again after it has counted the votes. So the
+     * late thread of an earlier election can make this member the leader of a term that another member has won. This waits for such a
+     * thread, which ends within an election timeout unless it is the caller.
+     *
+     * @throws IllegalStateException if the member must not lead; it restarts when that thread has ended
+     */
+    synchronized void ensureElected(DivisionInfo member) {
+        long term = member.getCurrentTerm();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS_MAX);
+        try {
+            while (term > rpcTerm && deadline - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        }
+        if (term > rpcTerm || term != member.getCurrentTerm() || refusal != null) {
+            RuntimeException reason = refuse("an earlier election was still running in term " + term);
+            if (rpcTerm == NO_TERM) {
+                restart.accept(reason);
+            }
+            throw reason;
+        }
+    }
+
+    private RuntimeException refuse(String reason) {
+        RuntimeException refused = new IllegalStateException(reason);
+        refusal = refused;
+        return refused;
+    }
+
+    private static RaftServer.Division division(RaftServer server, RaftRpcRequestProto request) throws IOException {
+        return server.getDivision(ProtoUtils.toRaftGroupId(request.getRaftGroupId()));
+    }
+
+    private <T> T locked(Rpc<T> rpc) throws IOException {
+        try {
+            if (!lock.tryLock(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+                throw new IOException("an earlier Raft RPC has not finished in " + WAIT_SECONDS_MAX + " seconds");
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the server is stopping", stopping);
+        }
+        try {
+            if (refusal != null) {
+                throw new IOException("this member restarts", refusal);
+            }
+            return rpc.call();
+        } finally {
+            lock.unlock();
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package io.synap.replication.raft;
+
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.rpc.RpcFactory;
+import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.util.TimeDuration;
+
+/**
+ * The gRPC transport of Ratis, with a {@link RaftTermGuard}. Ratis creates this class by its name. No state.
+ *
+ * <p>While a member reads nothing, its leader polls the connection. Ratis would do that as often as it may send
+ * entries: 5,000 times a second, for as long as the member is unreachable.
+ */
+final class RaftTransport implements RpcType {
+    /** The parameter that has the guard. */
+    static final String GUARD = "synap.term-guard";
+
+    @Override
+    public String name() {
+        return RaftTransport.class.getName();
+    }
+
+    @Override
+    public RpcFactory newFactory(Parameters parameters) {
+        RaftTermGuard guard = parameters.getNonNull(GUARD, RaftTermGuard.class);
+        return new GrpcFactory(parameters) {
+            @Override
+            public GrpcServices newRaftServerRpc(RaftServer server) {
+                return super.newRaftServerRpc(guard.around(server));
+            }
+
+            @Override
+            public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo member) {
+                guard.ensureElected(server.getInfo());
+                return new GrpcLogAppender(server, leader, member) {
+                    // Only the polling uses this method.
+                    @Override
+                    protected TimeDuration getWaitTimeMin() {
+                        return TimeDuration.ONE_MILLISECOND;
+                    }
+                };
+            }
+        };
+    }
+}

@@ -1,0 +1,42 @@
+package io.synap.replication.raft;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Warns if a member is unreachable because of a TLS certificate. Thread-safe. */
+final class TlsFailureLogger {
+    private static final Logger LOG = LoggerFactory.getLogger(TlsFailureLogger.class);
+    private static final int CAUSES_MAX = 20;
+
+    /** The members that a warning has named, and that have not answered since. */
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+
+    void onResponse(String member) {
+        warned.remove(member);
+    }
+
+    /** A member does not answer. */
+    void onFailure(String member, Throwable failure) {
+        Stream.iterate(failure, each -> each != null, Throwable::getCause)
+                .limit(CAUSES_MAX)
+                .filter(SSLException.class::isInstance)
+                .findFirst()
+                .ifPresent(reason -> warn(member, reason));
+    }
+
+    private void warn(String member, Throwable reason) {
+        if (warned.add(member)) {
+            LOG.warn(
+                    "the connection to the member {} fails because of a certificate: {}. All members need"
+                        + " tls.replication, and a valid tls.certificate that names their host in cluster.nodes and is"
+                        + " signed by an authority in the tls.primary_ca of the others; correct that, and start the"
+                        + " member again",
+                    member,
+                    reason.getMessage());
+        }
+    }
+}

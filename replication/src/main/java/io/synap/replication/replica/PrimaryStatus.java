@@ -1,0 +1,20 @@
+package io.synap.replication.replica;
+
+/**
+ * The primary as its replica sees it.
+ *
+ * @param address the address of its replication port
+ * @param problem why the replica is not connected, or applies nothing; empty if there is no problem, or was none yet
+ * @param copiedBytes how much of the snapshot has arrived
+ * @param copyBytes the size of the snapshot; 0 if there is none
+ * @param silentMillis the time since it was last heard; negative if it never was
+ */
+public record PrimaryStatus(
+        String address, Stage stage, String problem, long copiedBytes, long copyBytes, long silentMillis) {
+    /** What the replica is doing. */
+    public enum Stage {
+        CONNECTING,
+        COPYING,
+        STREAMING
+    }
+}

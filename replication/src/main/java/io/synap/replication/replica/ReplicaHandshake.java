@@ -1,0 +1,74 @@
+package io.synap.replication.replica;
+
+import io.synap.protocol.HashSlots;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The replica's side of the handshake, which authenticates both servers. Confined to one thread; each connection begins
+ * with {@link #respond}.
+ */
+final class ReplicaHandshake {
+    private static final int NONCE_BYTES = 32;
+
+    private final ReplicationStorage source;
+    private final ReplicaOptions options;
+    private byte[] challenge = new byte[0];
+    private byte[] nonce = new byte[0];
+
+    ReplicaHandshake(ReplicationStorage source, ReplicaOptions options) {
+        this.source = source;
+        this.options = options;
+    }
+
+    /**
+     * The replica's first message.
+     *
+     * @param replaces whether it gives up data that the primary does not have
+     * @param asks whether it only asks if it would be accepted
+     * @throws IOException if the primary has another version
+     */
+    ReplicationMessage.Hello respond(ReplicationMessage.Challenge from, boolean replaces, boolean asks)
+            throws IOException {
+        if (from.version() != ReplicationSender.VERSION) {
+            throw new IOException("it speaks version " + from.version()
+                    + " of the replication protocol, and this server version " + ReplicationSender.VERSION
+                    + "; both need the same version of Synap");
+        }
+        challenge = from.nonce();
+        nonce = new byte[NONCE_BYTES];
+        options.random().nextBytes(nonce);
+        return new ReplicationMessage.Hello(
+                nonce,
+                options.secret().proof("replica", challenge, nonce),
+                options.name(),
+                source.manifest().manifest().withSnapshots(List.of()),
+                source.sequences(),
+                IntStream.range(0, HashSlots.SHARDS)
+                        .mapToLong(source.machine()::time)
+                        .toArray(),
+                replaces,
+                options.clientPorts(),
+                asks);
+    }
+
+    /** The connection has ended, so that no proof of it is valid any more. */
+    void end() {
+        nonce = new byte[0];
+    }
+
+    /** @throws IOException if the server is not the right one to follow */
+    void check(ReplicationMessage.Welcome accepted) throws IOException {
+        if (nonce.length == 0 || !options.secret().proves(accepted.proof(), "primary", nonce, challenge)) {
+            throw new IOException("it does not know the secret of replication.secret_file");
+        }
+        List<String> path = List.of(accepted.path().split(" ", -1));
+        if (path.getLast().equals(options.self())) {
+            throw new IOException("it is this server itself");
+        }
+        if (path.contains(options.self())) {
+            throw new IOException("it follows this server, directly or through others; one of them must be a primary");
+        }
+    }
+}

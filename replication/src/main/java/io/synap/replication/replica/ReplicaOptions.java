@@ -1,0 +1,23 @@
+package io.synap.replication.replica;
+
+import io.synap.replication.fullsync.ReplicaOfState;
+import java.time.Clock;
+import java.util.random.RandomGenerator;
+
+/**
+ * How a server follows its primary.
+ *
+ * @param name names it in the primary's list
+ * @param clientPorts where clients reach it
+ * @param self a random number that no other server has
+ * @param wake wakes the thread that runs the steps
+ */
+public record ReplicaOptions(
+        ReplicationSecret secret,
+        String name,
+        ClientPorts clientPorts,
+        String self,
+        ReplicaOfState following,
+        Clock clock,
+        RandomGenerator random,
+        Runnable wake) {}

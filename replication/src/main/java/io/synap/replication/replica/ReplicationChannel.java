@@ -1,0 +1,259 @@
+package io.synap.replication.replica;
+
+import io.synap.protocol.HashSlots;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.StorageManifest;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.OptionalLong;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Messages over a link. Confined to one thread. Each frame has a running number and a checksum, so a frame that is damaged,
+ * lost, repeated or out of order ends the link.
+ *
+ * <pre>
+ *  0  u32  CRC32C of the rest
+ *  4  u32  number of the frame, from 0
+ *  8  u8   type
+ *  9  the fields; numbers are big-endian, texts and bytes have a length of 32 bits
+ * </pre>
+ */
+final class ReplicationChannel implements Closeable {
+    static final int HEADER_BYTES = 9;
+
+    private static final byte LOG_BYTES = 6;
+
+    private final ReplicationLink link;
+    private int sent;
+    private int received;
+
+    ReplicationChannel(ReplicationLink link) {
+        this.link = link;
+    }
+
+    ReplicationLink link() {
+        return link;
+    }
+
+    void send(ReplicationMessage message) {
+        send(encode(message));
+    }
+
+    /** Sends {@link ReplicationMessage.LogBytes}, which stand in the frame after {@link #HEADER_BYTES} of free room. It is not copied. */
+    void sendLog(byte[] frame) {
+        frame[8] = LOG_BYTES;
+        send(ByteBuffer.wrap(frame));
+    }
+
+    @SuppressWarnings("ByteBufferBackingArray") // Each buffer is one whole frame.
+    private void send(ByteBuffer frame) {
+        frame.putInt(4, sent++);
+        frame.putInt(0, checksum(frame.array()));
+        link.send(frame.array());
+    }
+
+    /** The next message; null if there is none yet. */
+    @Nullable
+    ReplicationMessage receive() throws IOException {
+        byte[] bytes = link.receive();
+        if (bytes == null) {
+            return null;
+        }
+        ByteBuffer frame = ByteBuffer.wrap(bytes);
+        if (bytes.length < HEADER_BYTES || frame.getInt(0) != checksum(bytes)) {
+            throw new IOException("a frame of " + link.peer() + " is damaged, or not one of a Synap server");
+        }
+        if (frame.getInt(4) != received++) {
+            throw new IOException("a frame of " + link.peer() + " is missing or repeated");
+        }
+        try {
+            return decode(frame.position(HEADER_BYTES));
+        } catch (RuntimeException wrong) {
+            throw new IOException("a message of " + link.peer() + " is malformed", wrong);
+        }
+    }
+
+    private static int checksum(byte[] frame) {
+        CRC32C crc = new CRC32C();
+        crc.update(frame, 4, frame.length - 4);
+        return (int) crc.getValue();
+    }
+
+    private static ByteBuffer encode(ReplicationMessage message) {
+        return switch (message) {
+            case ReplicationMessage.Challenge(int version, byte[] nonce) ->
+                put(begin(1, 8 + nonce.length).putInt(version), nonce);
+            case ReplicationMessage.Hello hello -> {
+                byte[] name = text(hello.name());
+                byte[] manifest = text(ManifestFile.print(hello.manifest()));
+                ByteBuffer frame = begin(
+                        2,
+                        26
+                                + hello.nonce().length
+                                + hello.proof().length
+                                + name.length
+                                + manifest.length
+                                + 2 * VECTOR_BYTES);
+                put(put(put(put(frame, hello.nonce()), hello.proof()), name), manifest);
+                put(put(frame, hello.sequences()), hello.times()).put(flag(hello.replaces()));
+                yield put(frame, hello.clientPorts()).put(flag(hello.asks()));
+            }
+            case ReplicationMessage.Welcome welcome -> {
+                byte[] manifest = text(ManifestFile.print(welcome.manifest()));
+                byte[] path = text(welcome.path());
+                ByteBuffer frame =
+                        begin(3, 44 + welcome.proof().length + manifest.length + path.length + 2 * VECTOR_BYTES);
+                put(put(frame, welcome.proof()), manifest).putLong(welcome.hashSeed());
+                put(put(frame, welcome.completeAt()), welcome.common());
+                frame.putLong(welcome.stateMillis());
+                yield put(put(frame, path), welcome.clientPorts())
+                        .putLong(welcome.offsetMillis().orElseThrow());
+            }
+            case ReplicationMessage.Refusal(boolean lasting, String reason) -> {
+                byte[] text = text(reason);
+                yield put(begin(4, 5 + text.length).put(flag(lasting)), text);
+            }
+            case ReplicationMessage.SnapshotBytes(byte[] bytes) ->
+                begin(5, bytes.length).put(bytes);
+            case ReplicationMessage.LogBytes(byte[] bytes) ->
+                begin(LOG_BYTES, bytes.length).put(bytes);
+            case ReplicationMessage.Sent(LogPosition end, boolean current, OptionalLong offsetMillis) ->
+                put(begin(7, 25), end).put(flag(current)).putLong(offsetMillis.orElseThrow());
+            case ReplicationMessage.SyncWanted() -> begin(9, 0);
+            case ReplicationMessage.Acknowledged(LogPosition applied, LogPosition synced) ->
+                put(put(begin(8, 32), applied), synced);
+        };
+    }
+
+    private static ReplicationMessage decode(ByteBuffer frame) {
+        byte type = frame.get(8);
+        return switch (type) {
+            case 1 -> new ReplicationMessage.Challenge(frame.getInt(), bytes(frame));
+            case 2 ->
+                new ReplicationMessage.Hello(
+                        bytes(frame),
+                        bytes(frame),
+                        text(frame),
+                        manifest(frame),
+                        sequences(frame),
+                        ofShards(frame),
+                        frame.get() != 0,
+                        ports(frame),
+                        frame.get() != 0);
+            case 3 ->
+                new ReplicationMessage.Welcome(
+                        bytes(frame),
+                        manifest(frame),
+                        frame.getLong(),
+                        sequences(frame),
+                        sequences(frame),
+                        frame.getLong(),
+                        text(frame),
+                        ports(frame),
+                        optional(frame));
+            case 4 -> new ReplicationMessage.Refusal(frame.get() != 0, text(frame));
+            case 5 -> new ReplicationMessage.SnapshotBytes(rest(frame));
+            case LOG_BYTES -> new ReplicationMessage.LogBytes(rest(frame));
+            case 7 -> new ReplicationMessage.Sent(position(frame), frame.get() != 0, optional(frame));
+            case 8 -> new ReplicationMessage.Acknowledged(position(frame), position(frame));
+            case 9 -> new ReplicationMessage.SyncWanted();
+            default -> throw new IllegalArgumentException("unknown type " + type);
+        };
+    }
+
+    private static final int VECTOR_BYTES = 8 * HashSlots.SHARDS;
+
+    private static ByteBuffer begin(int type, int bytes) {
+        return ByteBuffer.allocate(HEADER_BYTES + bytes).put(8, (byte) type).position(HEADER_BYTES);
+    }
+
+    private static ByteBuffer put(ByteBuffer frame, byte[] bytes) {
+        return frame.putInt(bytes.length).put(bytes);
+    }
+
+    private static ByteBuffer put(ByteBuffer frame, LogPosition position) {
+        return frame.putLong(position.segment()).putLong(position.offset());
+    }
+
+    private static ByteBuffer put(ByteBuffer frame, SequenceVector sequences) {
+        return put(frame, sequences.toArray());
+    }
+
+    private static ByteBuffer put(ByteBuffer frame, long[] ofShards) {
+        for (long each : ofShards) {
+            frame.putLong(each);
+        }
+        return frame;
+    }
+
+    private static ByteBuffer put(ByteBuffer frame, ClientPorts ports) {
+        return frame.putInt(ports.http()).putInt(ports.resp());
+    }
+
+    private static byte flag(boolean value) {
+        return (byte) (value ? 1 : 0);
+    }
+
+    private static byte[] text(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static byte[] bytes(ByteBuffer frame) {
+        int length = frame.getInt();
+        if (length < 0 || length > frame.remaining()) {
+            throw new IllegalArgumentException("a length is out of range");
+        }
+        byte[] bytes = new byte[length];
+        frame.get(bytes);
+        return bytes;
+    }
+
+    private static byte[] rest(ByteBuffer frame) {
+        byte[] bytes = new byte[frame.remaining()];
+        frame.get(bytes);
+        return bytes;
+    }
+
+    private static String text(ByteBuffer frame) {
+        return new String(bytes(frame), StandardCharsets.UTF_8);
+    }
+
+    private static StorageManifest manifest(ByteBuffer frame) {
+        return ManifestFile.parse(text(frame));
+    }
+
+    private static SequenceVector sequences(ByteBuffer frame) {
+        return SequenceVector.of(ofShards(frame));
+    }
+
+    private static long[] ofShards(ByteBuffer frame) {
+        long[] numbers = new long[HashSlots.SHARDS];
+        Arrays.setAll(numbers, shard -> frame.getLong());
+        return numbers;
+    }
+
+    /** A last field, which servers below feature level 4 neither send nor read. */
+    private static OptionalLong optional(ByteBuffer frame) {
+        return frame.hasRemaining() ? OptionalLong.of(frame.getLong()) : OptionalLong.empty();
+    }
+
+    private static ClientPorts ports(ByteBuffer frame) {
+        return new ClientPorts(frame.getInt(), frame.getInt());
+    }
+
+    private static LogPosition position(ByteBuffer frame) {
+        return new LogPosition(frame.getLong(), frame.getLong());
+    }
+
+    @Override
+    public void close() {
+        link.close();
+    }
+}

@@ -1,0 +1,12 @@
+package io.synap.replication.replica;
+
+/**
+ * How far a replica is behind its primary.
+ *
+ * @param operations the number of operations that it has not acknowledged
+ * @param bytes their size in the log
+ * @param millis the age of the oldest of them by the primary's clock; 0 if there is none
+ */
+public record ReplicationLag(long operations, long bytes, long millis) {
+    public static final ReplicationLag NONE = new ReplicationLag(0, 0, 0);
+}

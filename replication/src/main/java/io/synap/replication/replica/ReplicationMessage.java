@@ -1,0 +1,79 @@
+package io.synap.replication.replica;
+
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.snapshot.StorageManifest;
+import java.util.OptionalLong;
+
+/** The messages of the replication protocol, in this order. */
+@SuppressWarnings("ArrayRecordComponent") // Messages are never compared, and their arrays belong to one reader.
+sealed interface ReplicationMessage {
+    /** The primary begins; the replica must prove that it knows the secret. */
+    record Challenge(int version, byte[] nonce) implements ReplicationMessage {}
+
+    /**
+     * The replica describes its data.
+     *
+     * @param name names the replica in the primary's list
+     * @param times when the last operation of each shard was executed
+     * @param replaces whether it gives up data that has nothing in common with the primary's
+     * @param clientPorts where clients reach the replica
+     * @param asks whether it only asks if it would be accepted
+     */
+    record Hello(
+            byte[] nonce,
+            byte[] proof,
+            String name,
+            StorageManifest manifest,
+            SequenceVector sequences,
+            long[] times,
+            boolean replaces,
+            ClientPorts clientPorts,
+            boolean asks)
+            implements ReplicationMessage {}
+
+    /**
+     * The primary accepts the replica.
+     *
+     * @param manifest its histories; with the snapshot that it sends, if the replica needs one
+     * @param completeAt before these sequences, the snapshot is not the state of any moment
+     * @param common the last position that the replica's data has in common with the primary's
+     * @param stateMillis the time of the state now
+     * @param path the servers from the first primary to the sender, by random numbers
+     * @param offsetMillis see {@link ReplicationClocks}; empty if the frame ends before it
+     */
+    record Welcome(
+            byte[] proof,
+            StorageManifest manifest,
+            long hashSeed,
+            SequenceVector completeAt,
+            SequenceVector common,
+            long stateMillis,
+            String path,
+            ClientPorts clientPorts,
+            OptionalLong offsetMillis)
+            implements ReplicationMessage {}
+
+    /** The primary refuses the replica; with a lasting reason, it tries again only after a long pause. */
+    record Refusal(boolean lasting, String reason) implements ReplicationMessage {}
+
+    /** The next bytes of the snapshot. */
+    record SnapshotBytes(byte[] bytes) implements ReplicationMessage {}
+
+    /** The next bytes of the log's records; a record can continue in the next message. */
+    record LogBytes(byte[] bytes) implements ReplicationMessage {}
+
+    /**
+     * Everything before this position of the primary's log was sent.
+     *
+     * @param current whether the primary had nothing more, so that its state at that moment is the same
+     * @param offsetMillis see {@link ReplicationClocks}; empty if the frame ends before it
+     */
+    record Sent(LogPosition end, boolean current, OptionalLong offsetMillis) implements ReplicationMessage {}
+
+    /** Clients wait until the replica has on its disk what it has received. */
+    record SyncWanted() implements ReplicationMessage {}
+
+    /** The replica has applied, and stored durably, everything before these positions of the primary's log. */
+    record Acknowledged(LogPosition applied, LogPosition synced) implements ReplicationMessage {}
+}

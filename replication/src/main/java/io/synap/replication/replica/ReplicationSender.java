@@ -1,0 +1,433 @@
+package io.synap.replication.replica;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.log.LogTrimmedException;
+import io.synap.replication.log.OperationLogTailer;
+import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.snapshot.StorageManifest;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The primary's side of the link to one replica. Confined to one thread, which calls {@link #step} again and again.
+ *
+ * <p>It reads the log from its files, so a slow replica costs no memory, and never delays a client.
+ */
+public final class ReplicationSender implements Closeable {
+    static final int VERSION = 1;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicationSender.class);
+
+    /** What was not sent yet is limited to this. */
+    private static final long UNSENT_BYTES_MAX = 1 << 20;
+
+    private static final int FRAME_BYTES = 64 << 10;
+    private static final int FRAMES_PER_STEP = 16;
+    private static final long HEARTBEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** After this many operations at once, more are about to come, and are sent together. */
+    private static final int BUSY_OPERATIONS = 64;
+
+    private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    /** A connection without a handshake counts against the replica limit. */
+    private static final long HANDSHAKE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+
+    static final long SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
+
+    private final ReplicationStorage source;
+    private final ReplicaRegistry replicas;
+    private final PrimaryOptions options;
+    private final ReplicationClocks timing;
+    private final ReplicationChannel channel;
+    private final byte[] nonce;
+    private final BandwidthLimiter limiter;
+
+    private @Nullable ReplicaProgress replica;
+    private @Nullable SnapshotSender snapshot;
+    private @Nullable OperationLogTailer tailer;
+    /** Whether the tailer is at a record that was not sent completely, and how much of it was. */
+    private boolean inRecord;
+
+    private long recordSent;
+    /** The operations that the replica had at first, and with those that were sent completely. */
+    private long operationsBefore;
+
+    private long operationsSent;
+    /** When the first operation was executed that was sent since the replica was told a position. */
+    private long firstMillis;
+
+    /** The end of the log when it was last looked at. It is looked at again when everything before this was sent. */
+    private LogPosition end = LogPosition.START;
+
+    private boolean atEnd = true;
+    /** Everything before this log position of the process is before that end. */
+    private long included;
+
+    private LogPosition announced = LogPosition.START;
+    private long announcedWritten = ReplicaProgress.NOTHING;
+    /** The log position up to which the replica was asked to sync. */
+    private long syncAsked;
+
+    private long announcedNanos;
+    private long heardNanos;
+    private boolean copySent;
+    private boolean over;
+    /** The history that the replica knows as the current one. */
+    private @Nullable HistoryId history;
+
+    /** @param nonce random bytes */
+    public ReplicationSender(
+            ReplicationStorage source,
+            ReplicaRegistry replicas,
+            PrimaryOptions options,
+            ReplicationClocks timing,
+            ReplicationLink link,
+            byte[] nonce) {
+        this.source = source;
+        this.replicas = replicas;
+        this.options = options;
+        this.timing = timing;
+        this.channel = new ReplicationChannel(link);
+        this.nonce = nonce;
+        this.limiter = new BandwidthLimiter(options.bytesPerSecondMax(), timing.nanos());
+        this.heardNanos = timing.nanos().getAsLong();
+        replicas.wakeFeeds(options.wake());
+        channel.send(new ReplicationMessage.Challenge(VERSION, nonce));
+    }
+
+    /** Tells a replica that this server cannot have replicas now, and ends the link. */
+    public static void refuse(ReplicationLink link, String reason) {
+        new ReplicationChannel(link).send(new ReplicationMessage.Refusal(false, reason));
+        link.close();
+    }
+
+    /**
+     * Does a limited part of the work.
+     *
+     * @return after how many nanoseconds it must be called again at the latest; 0 if there is more to do
+     * @throws IOException if the link has ended, or must end
+     */
+    public long step() throws IOException {
+        for (ReplicationMessage next = channel.receive(); next != null && !over; next = channel.receive()) {
+            heardNanos = timing.nanos().getAsLong();
+            switch (next) {
+                case ReplicationMessage.Hello hello -> handshake(hello);
+                case ReplicationMessage.Acknowledged(LogPosition applied, LogPosition synced) ->
+                    confirm(applied, synced);
+                default -> throw new IOException("the replica has sent an unexpected message");
+            }
+        }
+        if (over) {
+            return 0;
+        }
+        if (timing.nanos().getAsLong() - heardNanos > (replica == null ? HANDSHAKE_NANOS_MAX : SILENCE_NANOS_MAX)) {
+            throw new IOException("the replica does not answer");
+        }
+        if (copySent) {
+            return HEARTBEAT_NANOS;
+        }
+        heartbeat();
+        try {
+            if (snapshot != null) {
+                return sendSnapshot(snapshot);
+            }
+            return tailer == null ? HEARTBEAT_NANOS : sendLog(tailer);
+        } catch (LogTrimmedException trimmed) {
+            return tooSlow();
+        } catch (CorruptDataException damaged) {
+            LOG.error("the log cannot be read for a replica, which receives a copy instead: {}", damaged.describe());
+            replicas.requireFullSync(Objects.requireNonNull(replica).name);
+            // The log after that full sync must not begin before the damage.
+            source.log().requestSegment();
+            throw damaged;
+        }
+    }
+
+    private long tooSlow() {
+        reject(
+                true,
+                "the replica is too slow, and the log that it needs was deleted; it receives a copy later. If this"
+                        + " happens again, raise replication.log_bytes_max on the primary");
+        return 0;
+    }
+
+    /** Shows the replica that this server is alive, also while there is nothing to send or the rate is limited. */
+    private void heartbeat() {
+        long now = timing.nanos().getAsLong();
+        if (replica != null && now - announcedNanos >= HEARTBEAT_NANOS) {
+            channel.send(new ReplicationMessage.Sent(announced, false, offset()));
+            announcedNanos = now;
+        }
+    }
+
+    private OptionalLong offset() {
+        return OptionalLong.of(timing.offsetMillis().getAsLong());
+    }
+
+    private void handshake(ReplicationMessage.Hello hello) throws IOException {
+        if (replica != null) {
+            throw new IOException("the replica has repeated its handshake");
+        }
+        switch (new ReplicaAdmission(source, replicas, options).decide(hello, nonce, channel.link())) {
+            case ReplicaAdmission.Refused(boolean lasting, String reason) -> reject(lasting, reason);
+            case ReplicaAdmission.Accepted accepted -> accept(hello, accepted.common());
+        }
+    }
+
+    private void reject(boolean lasting, String reason) {
+        LOG.warn("the replica at {} is refused: {}", channel.link().peer(), reason);
+        channel.send(new ReplicationMessage.Refusal(lasting, reason));
+        over = true;
+    }
+
+    private void accept(ReplicationMessage.Hello hello, @Nullable SequenceVector common) throws IOException {
+        if (hello.asks()) {
+            welcome(hello, null, SequenceVector.ZERO);
+            over = true;
+            return;
+        }
+        boolean contained = common != null && common.equals(hello.sequences());
+        boolean readable = !replicas.takeFullSyncRequest(hello.name());
+        OperationLogTailer from = contained && readable ? follow(hello.sequences()) : null;
+        SequenceVector shared = common == null ? SequenceVector.ZERO : common;
+        // A replica that needs a full sync right after one can have found it damaged.
+        boolean fresh = !readable || replicas.wasSentCopy(hello.name());
+        ReplicaProgress opened = new ReplicaProgress(
+                hello.name(),
+                channel.link().peer(),
+                hello.clientPorts(),
+                from == null ? LogPosition.START : from.start(),
+                shared.total(),
+                timing.stateMillis().getAsLong());
+        replica = opened;
+        replicas.opened(opened);
+        if (from == null) {
+            snapshot = new SnapshotSender(
+                    source, hello.name(), fresh, options.wake(), chosen -> welcome(hello, chosen, shared));
+        } else {
+            source.log().holds().hold(hello.name(), from.start().segment());
+            welcome(hello, null, shared);
+            opened.stage(ReplicaStatus.Stage.STREAMING);
+            tailer = from;
+            operationsBefore = hello.sequences().total();
+            operationsSent = operationsBefore;
+        }
+    }
+
+    private @Nullable OperationLogTailer follow(SequenceVector sequences) {
+        try {
+            return source.log().follow(sequences);
+        } catch (LogTrimmedException trimmed) {
+            return null;
+        }
+    }
+
+    /** Whether everything was said, so that the link must be closed. */
+    public boolean isOver() {
+        return over;
+    }
+
+    private void welcome(ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, SequenceVector common) {
+        StorageManifest histories = new StorageManifest(
+                source.manifest().manifest().histories(), chosen == null ? List.of() : List.of(chosen), 0);
+        history = histories.history().id();
+        channel.send(new ReplicationMessage.Welcome(
+                options.secret().proof("primary", hello.nonce(), nonce),
+                histories,
+                source.hashSeed(),
+                source.sequences(),
+                common,
+                timing.stateMillis().getAsLong(),
+                options.path().get(),
+                options.clientPorts().get(),
+                offset()));
+    }
+
+    private void confirm(LogPosition applied, LogPosition synced) throws IOException {
+        ReplicaProgress opened = replica;
+        if (opened == null) {
+            throw new IOException("the replica has sent no handshake");
+        }
+        long before = opened.syncedEnd().segment();
+        opened.confirmed(applied, synced, timing.stateMillis().getAsLong());
+        long now = opened.syncedEnd().segment();
+        if (now != before) {
+            source.log().holds().hold(opened.name, now);
+        }
+        replicas.confirmed();
+    }
+
+    private long sendSnapshot(SnapshotSender sender) throws IOException {
+        if (sender.isOutdated()) {
+            return tooSlow();
+        }
+        for (int i = 0; i < FRAMES_PER_STEP; i++) {
+            long pause = mayPause();
+            if (pause > 0) {
+                return pause;
+            }
+            byte @Nullable [] bytes = sender.next();
+            if (bytes == null) {
+                return HEARTBEAT_NANOS;
+            }
+            if (bytes.length == 0) {
+                // The replica ends the link when it has everything. Ended here, it could lose what it has not read yet.
+                copySent = true;
+                Objects.requireNonNull(replica).copySent();
+                replicas.copied(true);
+                return HEARTBEAT_NANOS;
+            }
+            channel.send(new ReplicationMessage.SnapshotBytes(bytes));
+            count(bytes.length);
+        }
+        return 0;
+    }
+
+    /** How long to wait before more is sent; 0 if it can be sent now. */
+    private long mayPause() {
+        return channel.link().unsentBytes() >= UNSENT_BYTES_MAX ? HEARTBEAT_NANOS : limiter.pauseNanos();
+    }
+
+    private void count(long bytes) {
+        limiter.spend(bytes);
+        replicas.sent(bytes);
+    }
+
+    private long sendLog(OperationLogTailer log) throws IOException {
+        ReplicaProgress to = Objects.requireNonNull(replica);
+        boolean looked = atEnd;
+        if (looked) {
+            refreshEnd();
+        }
+        if (!source.manifest().manifest().history().id().equals(history)) {
+            throw new IOException("another history has started, which the replica learns when it connects again");
+        }
+        long sentBefore = operationsSent;
+        long writtenBefore = announcedWritten;
+        for (int i = 0; i < FRAMES_PER_STEP; i++) {
+            long pause = to.isBehind() ? HEARTBEAT_NANOS : mayPause();
+            if (pause > 0) {
+                return pause;
+            }
+            long before = operationsSent;
+            byte[] frame = new byte
+                    [(int) Math.min(FRAME_BYTES, ReplicationChannel.HEADER_BYTES + log.bytesLeft(end) - recordSent)];
+            int filled = fill(frame, log);
+            to.unsent(inRecord ? log.time() : 0);
+            replicas.sentOperations(operationsSent - before);
+            if (filled > ReplicationChannel.HEADER_BYTES) {
+                channel.sendLog(filled == frame.length ? frame : Arrays.copyOf(frame, filled));
+                count(filled);
+            }
+            if (!inRecord || recordSent == 0) {
+                sendPosition(to, inRecord ? log.recordStart() : end, inRecord ? announcedWritten : included);
+            }
+            if (!inRecord) {
+                atEnd = true;
+                requestReplicaSync();
+                if (!looked) {
+                    // The log can have grown in earlier steps, which were woken for it.
+                    return 0;
+                }
+                boolean busy = operationsSent - sentBefore > BUSY_OPERATIONS;
+                return busy && replicas.wanted() <= writtenBefore ? LINGER_NANOS : HEARTBEAT_NANOS;
+            }
+        }
+        return 0;
+    }
+
+    private void refreshEnd() {
+        // In this order, so that the stored positions include the others.
+        long synced = source.log().synced();
+        long written = source.log().written();
+        LogPosition stored = source.log().storedEnd();
+        end = source.log().readableEnd();
+        included = stored.isAfter(end) ? synced : written;
+        atEnd = false;
+    }
+
+    private void requestReplicaSync() {
+        // Earlier clients must not wait for what a later one has written.
+        long wanted = Math.min(replicas.wantedOnDisk(), announcedWritten);
+        if (wanted > syncAsked) {
+            syncAsked = wanted;
+            channel.send(new ReplicationMessage.SyncWanted());
+        }
+    }
+
+    /**
+     * Fills a frame with whole records, or with a part of one that is larger than a frame, after the room for its header.
+     */
+    private int fill(byte[] frame, OperationLogTailer log) throws IOException {
+        int filled = ReplicationChannel.HEADER_BYTES;
+        while (inRecord || log.nextRecord(end)) {
+            inRecord = true;
+            firstMillis = firstMillis == 0 ? log.time() : firstMillis;
+            long left = log.recordBytes() - recordSent;
+            if (filled > ReplicationChannel.HEADER_BYTES && left > frame.length - filled) {
+                return filled;
+            }
+            int part = (int) Math.min(left, frame.length - filled);
+            RawMemory.copy(log.record() + recordSent, frame, filled, part);
+            filled += part;
+            recordSent += part;
+            if (part < left) {
+                return filled;
+            }
+            inRecord = false;
+            recordSent = 0;
+            operationsSent = operationsBefore + log.operations();
+        }
+        return filled;
+    }
+
+    /** Tells the replica how far it has everything, which it acknowledges. */
+    private void sendPosition(ReplicaProgress to, LogPosition until, long written) {
+        if (until.isAfter(announced)) {
+            to.sent(
+                    until,
+                    written,
+                    operationsSent,
+                    firstMillis == 0 ? timing.stateMillis().getAsLong() : firstMillis);
+            firstMillis = 0;
+            channel.send(new ReplicationMessage.Sent(until, !inRecord, offset()));
+            announced = until;
+            announcedWritten = written;
+            announcedNanos = timing.nanos().getAsLong();
+        } else if (written > announcedWritten) {
+            // The end was read just after the log had grown, and the log position just before.
+            announcedWritten = written;
+            to.includes(written);
+            replicas.confirmed();
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        channel.close();
+        ReplicaProgress opened = replica;
+        if (opened != null) {
+            opened.stage(ReplicaStatus.Stage.AWAY);
+        }
+        if (snapshot != null) {
+            if (!copySent) {
+                replicas.copied(false);
+            }
+            snapshot.close();
+        }
+        if (tailer != null) {
+            tailer.close();
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package io.synap.replication.replica;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.state.StateMachine;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.OperationLog;
+import io.synap.replication.snapshot.ManifestStore;
+import io.synap.replication.snapshot.Snapshotter;
+import java.nio.file.Path;
+
+/** The stored data of this server, which replicas copy, or which follows a primary. */
+public record ReplicationStorage(
+        Path directory,
+        FileStore files,
+        StateMachine machine,
+        OperationLog log,
+        Snapshotter snapshots,
+        ManifestStore manifest,
+        long hashSeed) {
+    /** The present position. Each shard is read by itself, so it is not the position of one moment. */
+    public SequenceVector sequences() {
+        long[] sequences = new long[HashSlots.SHARDS];
+        for (int shard = 0; shard < sequences.length; shard++) {
+            sequences[shard] = machine.sequence(shard);
+        }
+        return SequenceVector.of(sequences);
+    }
+}

@@ -1,4 +1,0 @@
-package io.synap.replication.shipping;
-
-/** The ports of a server for its clients; 0 if it does not have one. */
-public record ClientPorts(int http, int resp) {}

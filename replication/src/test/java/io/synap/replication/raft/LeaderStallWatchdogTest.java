@@ -1,0 +1,40 @@
+package io.synap.replication.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** When a leader steps down. */
+final class LeaderStallWatchdogTest {
+
+    private final LeaderStallWatchdog readiness = new LeaderStallWatchdog();
+
+    /** The first second with a reason; 0 if a minute has none. */
+    private static int first(IntFunction<@Nullable String> check) {
+        return IntStream.rangeClosed(1, 60)
+                .filter(second -> check.apply(second) != null)
+                .findFirst()
+                .orElse(0);
+    }
+
+    @Test
+    void fiveSecondsAfterItsDiskHasStalled() {
+        assertThat(first(second -> readiness.afterSecond(true, Math.min(second, 20), true)))
+                .isEqualTo(25);
+    }
+
+    @Test
+    void tenSecondsAfterItsElectionIfItIsNotReady() {
+        assertThat(first(second -> readiness.afterSecond(false, second, true))).isEqualTo(10);
+    }
+
+    @Test
+    void notWhileItMakesProgressOrWaitsForTheOthers() {
+        assertThat(first(second -> readiness.afterSecond(true, second / 4, true)))
+                .isZero();
+        assertThat(first(second -> readiness.afterSecond(true, 7, false))).isZero();
+    }
+}

@@ -1,0 +1,196 @@
+package io.synap.replication.raft;
+
+import static io.synap.replication.AwaitConditions.awaitTrue;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How the term of a leader begins and ends, with three members and real elections. */
+@Tag("ci")
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
+final class LeaderTermTest {
+    private static final long WAIT_SECONDS = 20;
+    private static final int WRITES = 10;
+
+    private final List<InProcessRaftMember> members = new ArrayList<>();
+
+    @BeforeEach
+    void start(@TempDir Path folder) throws IOException {
+        List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
+        for (ClusterMember each : listed) {
+            members.add(new InProcessRaftMember(listed, each.name(), folder));
+        }
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        // In parallel, because Ratis needs a second to close.
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<InProcessRaftMember>> closed = new ArrayList<>();
+            for (InProcessRaftMember each : members) {
+                closed.add(threads.submit(() -> {
+                    each.close();
+                    return each;
+                }));
+            }
+            for (Future<InProcessRaftMember> each : closed) {
+                each.get();
+            }
+        }
+    }
+
+    /** Waits until a member is ready to lead after a term, and the others follow it. */
+    private InProcessRaftMember awaitLeader(long afterTerm) {
+        AtomicReference<InProcessRaftMember> ready = new AtomicReference<>();
+        awaitTrue(() -> {
+            members.stream().filter(each -> each.term > afterTerm).forEach(ready::set);
+            InProcessRaftMember found = ready.get();
+            return found != null && members.stream().allMatch(each -> each == found || found.name.equals(each.leader));
+        });
+        return Objects.requireNonNull(ready.get());
+    }
+
+    private InProcessRaftMember next(InProcessRaftMember member) {
+        return members.get((members.indexOf(member) + 1) % members.size());
+    }
+
+    private static void writeAgreed(InProcessRaftMember leader) {
+        long position = leader.write();
+        awaitTrue(() -> leader.log.synced() >= position);
+    }
+
+    private void handOverToNext(InProcessRaftMember leader) throws Exception {
+        assertThat(leader.log.prepareTransfer(TimeUnit.SECONDS.toMillis(WAIT_SECONDS)))
+                .isTrue();
+        awaitTrue(() -> isHandedOver(leader));
+        leader.log.becomeFollower();
+    }
+
+    @Test
+    void aRefusedEntryEndsTheTerm() throws Exception {
+        InProcessRaftMember leader = awaitLeader(0);
+        // It has not noticed that another member leads.
+        InProcessRaftMember former = next(leader);
+        former.log.becomeLeader(leader.term - 1, former.consensus);
+
+        long position = former.write();
+
+        assertThat(former.deposed.get(WAIT_SECONDS, TimeUnit.SECONDS)).hasMessage("Raft has rejected a proposal");
+        assertThat(former.log.synced()).isLessThan(position);
+        assertThat(former.log.hasCapacity(1)).isFalse();
+    }
+
+    @Test
+    void aSuccessfulReplyCommitsNothing() throws Exception {
+        InProcessRaftMember leader = awaitLeader(0);
+        // It was elected again after it had executed the operation, so the entry is taken, and ignored by all.
+        leader.log.becomeLeader(leader.term - 1, leader.consensus);
+
+        long position = leader.write();
+
+        assertThat(leader.deposed.get(WAIT_SECONDS, TimeUnit.SECONDS)).hasMessage("an operation was not committed");
+        // The reply is there when another member has taken over.
+        awaitTrue(() -> isHandedOver(leader));
+        assertThat(leader.log.synced()).isLessThan(position);
+        assertThat(members).allMatch(each -> each.operations() == 0);
+    }
+
+    private boolean isHandedOver(InProcessRaftMember leader) {
+        try {
+            return leader.consensus.transferLeadership(next(leader).name);
+        } catch (IOException failed) {
+            throw new AssertionError(failed);
+        }
+    }
+
+    /** Members remember the replies to a client, and would give them for other entries with the same numbers. */
+    @Test
+    void theEntriesOfALeaderAreNotTakenForThoseOfTheOneBefore() throws Exception {
+        InProcessRaftMember first = awaitLeader(0);
+        long term = first.term;
+        first.log.becomeLeader(term, first.consensus);
+        for (int i = 0; i < WRITES; i++) {
+            writeAgreed(first);
+        }
+        handOverToNext(first);
+
+        InProcessRaftMember second = awaitLeader(term);
+        second.log.becomeLeader(second.term, second.consensus);
+        for (int i = 0; i < WRITES; i++) {
+            writeAgreed(second);
+        }
+
+        awaitTrue(() -> members.stream().allMatch(each -> each.operations() == 2 * WRITES));
+    }
+
+    @Test
+    void aLeaderThatDoesNotBecomeReadyStepsDown() throws Exception {
+        InProcessRaftMember first = awaitLeader(0);
+        long term = first.term;
+        first.log.becomeLeader(term, first.consensus);
+        InProcessRaftMember stuck = next(first);
+        stuck.mayApply = new CompletableFuture<>();
+        writeAgreed(first);
+
+        handOverToNext(first);
+
+        // It can be elected again, and then has ten more seconds.
+        InProcessRaftMember third = next(stuck);
+        awaitTrue(120, () -> first.term > term || third.term > term);
+        assertThat(stuck.operations()).isZero();
+    }
+
+    @Test
+    void aLeaderWhoseDiskStallsStepsDown() throws Exception {
+        InProcessRaftMember first = awaitLeader(0);
+        long term = first.term;
+        first.log.becomeLeader(term, first.consensus);
+        writeAgreed(first);
+
+        first.maySync = new CompletableFuture<>();
+        Files.setLastModifiedTime(Objects.requireNonNull(first.entries), FileTime.fromMillis(1));
+        long position = first.write();
+
+        awaitTrue(60, () -> members.stream().anyMatch(each -> each.term > term));
+        assertThat(first.log.synced()).isLessThan(position);
+    }
+
+    @Test
+    void noVoteCountsBeforeItsFolderIsSynced() throws Exception {
+        InProcessRaftMember first = awaitLeader(0);
+        long term = first.term;
+        first.log.becomeLeader(term, first.consensus);
+        writeAgreed(first);
+        InProcessRaftMember candidate = next(first);
+        List<InProcessRaftMember> voters = List.of(first, next(candidate));
+        CompletableFuture<Boolean> disks = new CompletableFuture<>();
+        voters.forEach(each -> each.maySync = disks);
+
+        var _ = CompletableFuture.runAsync(() -> isHandedOver(first));
+
+        // A member syncs its own vote when it has won, so the candidate does not get that far.
+        awaitTrue(() -> disks.getNumberOfDependents() >= voters.size());
+        assertThat(candidate.syncedVote).contains("term=" + term + "\n");
+        disks.complete(true);
+        InProcessRaftMember second = awaitLeader(term);
+        assertThat(second.syncedVote).contains("term=" + second.term + "\n");
+    }
+}

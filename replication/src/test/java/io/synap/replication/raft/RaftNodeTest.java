@@ -1,0 +1,67 @@
+package io.synap.replication.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.replication.TestNode;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.ReplicatedLog;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.ratis.protocol.RaftPeer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class RaftNodeTest {
+    @Test
+    void noClusterIsBootstrappedOnOtherData() throws IOException {
+        try (TestNode node = new TestNode(new SimulatedFileStore(), FsyncPolicy.OS, 1);
+                ReplicatedLog log = new ReplicatedLog(node.log(), LogOptions.empty(), SequenceVector.ZERO, 0)) {
+            node.set(1, "key", new byte[1]);
+            assertThatThrownBy(() -> start(1, node, log)).hasMessageContaining("has data from before the cluster");
+        }
+    }
+
+    @Test
+    void aPortThatIsInUseIsReported(@TempDir Path folder) throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                TestNode node = new TestNode(folder, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1);
+                ReplicatedLog log = new ReplicatedLog(node.log(), LogOptions.empty(), SequenceVector.ZERO, 0)) {
+            assertThatThrownBy(() -> start(taken.getLocalPort(), node, log))
+                    .hasMessageContainingAll("127.0.0.1:" + taken.getLocalPort(), "in use", "cluster.nodes");
+        }
+    }
+
+    /** Ratis hands the leadership to a member with a higher priority by itself, while the lease of the leader still lasts. */
+    @Test
+    void allMembersHaveTheSamePriority() {
+        List<ClusterMember> members =
+                List.of(new ClusterMember("a", "127.0.0.1:1"), new ClusterMember("b", "127.0.0.1:2"));
+
+        assertThat(RaftGroupClient.peers(members))
+                .extracting(RaftPeer::getPriority)
+                .containsExactly(0, 0);
+    }
+
+    private static void start(int port, TestNode node, ReplicatedLog log) throws IOException {
+        RaftNode.start(
+                        new RaftGroupClient(List.of(new ClusterMember("a", "127.0.0.1:" + port)), null),
+                        "a",
+                        "127.0.0.1",
+                        false,
+                        new VoterPromotion(new SimulatedFileStore(), Path.of("data"), false, 0),
+                        node.persistence().source(1),
+                        log,
+                        record -> {},
+                        new NoOpRoleListener(),
+                        appliedIndex -> SimulatedMember.memberStatus(appliedIndex, log))
+                .close();
+    }
+}

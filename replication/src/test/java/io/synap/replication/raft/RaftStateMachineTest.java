@@ -1,0 +1,157 @@
+package io.synap.replication.raft;
+
+import static io.synap.replication.AwaitConditions.awaitTrue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.replication.TestNode;
+import io.synap.replication.TestOperations;
+import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.Restore;
+import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.ReplicatedLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
+import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What Ratis is told about a member's data, and what it does with entries. */
+final class RaftStateMachineTest {
+    private static final long TERM = 2;
+    private static final int LARGE_BYTES = 2 << 20;
+    private static final LogOptions LOG =
+            new LogOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000);
+
+    private final SimulatedFileStore files = new SimulatedFileStore();
+    private final TestNode leader = new TestNode(new SimulatedFileStore(), FsyncPolicy.OS, 1);
+    private final TestNode member = new TestNode(files, FsyncPolicy.OS, 2);
+    private final ReplicatedLog leading = new ReplicatedLog(leader.log(), LOG, SequenceVector.ZERO, 0);
+    private final ReplicatedLog log = new ReplicatedLog(member.log(), LOG, SequenceVector.ZERO, 0);
+    private final BlockingQueue<byte[]> proposed = new LinkedBlockingQueue<>(100);
+    private final List<String> told = new ArrayList<>();
+    private final RaftStateMachine state = new RaftStateMachine(
+            SimulatedMember.ALONE,
+            log,
+            files,
+            TestNode.DIRECTORY,
+            record -> {
+                if (record.shard(0) != 1) {
+                    throw new IllegalStateException("it does not fit");
+                }
+                var _ = log.appendReplayed(record);
+            },
+            new RecordingRoleListener(),
+            appliedIndex -> SimulatedMember.memberStatus(appliedIndex, log));
+
+    private long sequence;
+    private long index;
+
+    RaftStateMachineTest() throws IOException {
+        leading.becomeLeader(TERM, proposed::add);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        leading.close();
+        log.close();
+        leader.close();
+        member.close();
+    }
+
+    private void write(int shard, int bytes) {
+        awaitTrue(() -> leading.hasCapacity(bytes));
+        try (NativeBuffer buffer = new NativeBuffer(bytes + 1_000L)) {
+            int length = OperationCodec.encode(TestOperations.set("key", new byte[bytes]), buffer.address());
+            var _ = leading.append(shard, ++sequence, 1, buffer.address(), length);
+            leading.endBatch();
+        }
+    }
+
+    /** Gives the next entry to the member. */
+    private void apply() throws InterruptedException {
+        byte[] entry = Objects.requireNonNull(proposed.poll(20, TimeUnit.SECONDS));
+        var _ = state.applyTransaction(SimulatedMember.transaction(state, TERM, ++index, entry));
+    }
+
+    @Test
+    void theAppliedIndexLiesBeforeAnUnfinishedRecord() throws Exception {
+        assertThat(state.checkpoint()).isNegative();
+        write(1, 10);
+        apply();
+        assertThat(state.checkpoint()).isEqualTo(1);
+        write(1, LARGE_BYTES);
+        apply();
+        assertThat(state.checkpoint()).isEqualTo(1);
+        while (!log.isBetweenRecords()) {
+            apply();
+        }
+        assertThat(state.checkpoint()).isEqualTo(index).isGreaterThan(2);
+        assertThat(AppliedIndex.read(files, TestNode.DIRECTORY))
+                .isEqualTo(new AppliedIndex(TERM, index, TERM, index, log.sequences()));
+    }
+
+    @Test
+    void aBackupBelongsToNoCluster() throws Exception {
+        write(1, 10);
+        apply();
+        assertThat(state.checkpoint()).isEqualTo(1);
+        Path backup = Path.of("/backup");
+        Path restored = Path.of("/restored");
+        Backup.create(member.persistence(), files, backup);
+        Restore.restore(backup, restored, files, Clock.systemUTC(), new Random(1));
+        assertThat(AppliedIndex.read(files, TestNode.DIRECTORY)).isNotNull();
+        assertThat(AppliedIndex.read(files, backup)).isNull();
+        assertThat(AppliedIndex.read(files, restored)).isNull();
+    }
+
+    @Test
+    void whatDoesNotFitStopsTheMember() {
+        write(2, 10);
+        assertThatThrownBy(this::apply).hasMessage("it does not fit");
+        assertThat(told).containsExactly("failed: it does not fit");
+    }
+
+    @Test
+    void aMemberThatIsTooFarBehindCopiesTheLeader() {
+        ServerRpcProto leaderInfo = ServerRpcProto.newBuilder()
+                .setId(RaftPeerProto.newBuilder()
+                        .setId(new ClusterMember("b", "localhost:1").id().toByteString()))
+                .build();
+        RoleInfoProto role = RoleInfoProto.newBuilder()
+                .setFollowerInfo(FollowerInfoProto.newBuilder().setLeaderInfo(leaderInfo))
+                .build();
+        assertThat(state.notifyInstallSnapshotFromLeader(role, TermIndex.valueOf(1, 1)))
+                .isNotDone();
+        assertThat(told).containsExactly("copy b");
+    }
+
+    private final class RecordingRoleListener extends NoOpRoleListener {
+        @Override
+        public void onFullSyncNeeded(String name) {
+            told.add("copy " + name);
+        }
+
+        @Override
+        public void onFailure(Throwable reason) {
+            told.add("failed: " + reason.getMessage());
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package io.synap.replication.raft;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
+
+/** A Ratis server with our settings, for which the test plays the other two members. Thread-safe. */
+final class ScriptedFollower extends BaseStateMachine {
+    static final int LEADER = 1;
+    static final int RIVAL = 2;
+
+    final RaftGroupId id = RaftGroupId.randomId();
+    final RaftServer ratis;
+    final RaftServer guarded;
+
+    /** A flush or a truncation ends only when this is complete. */
+    volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
+
+    private final List<ClusterMember> members = InProcessRaftMember.threeOnFreePorts();
+
+    ScriptedFollower(Path directory) throws IOException {
+        this(directory, false);
+    }
+
+    /** Without an election timeout, it stays a follower however long the test takes. */
+    ScriptedFollower(Path directory, boolean electionTimeout) throws IOException {
+        RaftProperties properties = RaftNode.properties(directory, "127.0.0.1", members.getFirst());
+        if (!electionTimeout) {
+            properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, "1h");
+            properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MAX_KEY, "2h");
+            properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, "1h");
+            properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, "2h");
+        }
+        RaftTermGuard guard = new RaftTermGuard(_ -> {});
+        Parameters parameters = new Parameters();
+        parameters.put(RaftTransport.GUARD, guard, RaftTermGuard.class);
+        ratis = RaftServer.newBuilder()
+                .setServerId(members.getFirst().id())
+                .setGroup(RaftGroup.valueOf(id, RaftGroupClient.peers(members)))
+                .setStateMachine(this)
+                .setParameters(parameters)
+                .setProperties(properties)
+                .build();
+        ratis.start();
+        guarded = guard.around(ratis);
+    }
+
+    DivisionInfo info() throws IOException {
+        return ratis.getDivision(id).getInfo();
+    }
+
+    RaftLogBase log() throws IOException {
+        return (RaftLogBase) ratis.getDivision(id).getRaftLog();
+    }
+
+    /** An append that commits nothing; a heartbeat without entries. */
+    AppendEntriesRequestProto append(int from, long term, @Nullable TermIndex previous, byte[]... entries) {
+        AppendEntriesRequestProto.Builder request = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(header(from))
+                .setLeaderTerm(term)
+                .setLeaderCommit(-1);
+        long index = 0;
+        if (previous != null) {
+            request.setPreviousLog(previous.toProto());
+            index = previous.getIndex() + 1;
+        }
+        for (byte[] each : entries) {
+            request.addEntriesBuilder()
+                    .setTerm(term)
+                    .setIndex(index++)
+                    .getStateMachineLogEntryBuilder()
+                    .setClientId(ClientId.randomId().toByteString())
+                    .setLogData(ByteString.copyFrom(each));
+        }
+        return request.build();
+    }
+
+    RequestVoteRequestProto vote(long term, TermIndex last) {
+        return RequestVoteRequestProto.newBuilder()
+                .setServerRequest(header(RIVAL))
+                .setCandidateTerm(term)
+                .setCandidateLastEntry(last.toProto())
+                .build();
+    }
+
+    RaftRpcRequestProto header(int from) {
+        return RaftRpcRequestProto.newBuilder()
+                .setRequestorId(members.get(from).id().toByteString())
+                .setReplyId(ratis.getId().toByteString())
+                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(id))
+                .build();
+    }
+
+    @Override
+    public CompletableFuture<Void> flush(long index) {
+        return disk;
+    }
+
+    @Override
+    public CompletableFuture<Void> truncate(long index) {
+        return disk;
+    }
+
+    void stop() throws IOException {
+        disk.complete(null);
+        ratis.close();
+    }
+}

@@ -1,0 +1,85 @@
+package io.synap.replication.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.replication.files.DiskFileStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When a non-voting server is promoted. */
+final class VoterPromotionTest {
+    private static final int TEN_MINUTES = 600;
+
+    @TempDir
+    Path folder;
+
+    private VoterPromotion seat(boolean spare, int replaceSeconds) {
+        return new VoterPromotion(new DiskFileStore(), folder, spare, replaceSeconds);
+    }
+
+    /** The voters n0, n1, …, which have been silent for so many seconds. */
+    private static ClusterStatus voters(int... silentSeconds) {
+        List<ClusterStatus.MemberProgress> states = IntStream.range(0, silentSeconds.length)
+                .mapToObj(each -> new ClusterStatus.MemberProgress(
+                        new ClusterMember("n" + each, "host:" + each),
+                        each == 0 ? ClusterStatus.Role.LEADER : ClusterStatus.Role.VOTER,
+                        silentSeconds[each] == 0,
+                        0,
+                        silentSeconds[each] * 1_000L))
+                .toList();
+        return new ClusterStatus("n0", 1, states);
+    }
+
+    private static Optional<String> lost(VoterPromotion promotion, ClusterStatus status) throws IOException {
+        return promotion.vacancy(status, () -> false).map(VoterPromotion.Vacancy::replaced);
+    }
+
+    @Test
+    void atMostFiveVote() throws IOException {
+        assertThat(lost(seat(false, 0), voters(0, 0, 0, 0))).contains("");
+        assertThat(lost(seat(false, 0), voters(0, 0, 0, 0, 0))).isEmpty();
+    }
+
+    @Test
+    void aSpareFillsNoVacancyButItsOwn() throws IOException {
+        VoterPromotion promotion = seat(true, TEN_MINUTES);
+        assertThat(lost(promotion, voters(0, 0))).isEmpty();
+        promotion.markReturning();
+        assertThat(lost(promotion, voters(0, 0))).contains("");
+        promotion.markPromoted();
+        assertThat(lost(promotion, voters(0, 0))).isEmpty();
+    }
+
+    @Test
+    void aReplacedVoterDoesNotMakeTheNumberEven() throws IOException {
+        assertThat(seat(false, 0).vacancy(voters(0, 0, 0), () -> true)).isEmpty();
+        assertThat(seat(false, 0).vacancy(voters(0, 0), () -> true)).isPresent();
+    }
+
+    @Test
+    void theVoterThatIsSilentForLongestIsReplacedAfterTheTime() throws IOException {
+        assertThat(lost(seat(true, TEN_MINUTES), voters(0, 0, 599))).isEmpty();
+        assertThat(lost(seat(true, 1), voters(0, 0, 3))).isEmpty();
+        assertThat(lost(seat(true, 0), voters(0, 0, 9_999))).isEmpty();
+        ClusterStatus status = voters(0, 600, 0, 700, 0);
+        assertThat(seat(false, TEN_MINUTES).vacancy(status, () -> false))
+                .contains(new VoterPromotion.Vacancy(status.without("n3"), "n3"));
+    }
+
+    @Test
+    void noVoterIsAddedWhileTheQuorumWouldNeedIt() throws IOException {
+        assertThat(lost(seat(false, 0), voters(0, 0, 30))).isEmpty();
+        assertThat(lost(seat(false, 0), voters(0))).contains("");
+    }
+
+    @Test
+    void nobodyIsReplacedUnlessTheOthersAreAMajority() throws IOException {
+        assertThat(lost(seat(true, TEN_MINUTES), voters(0, 3, 600))).isEmpty();
+        assertThat(lost(seat(true, TEN_MINUTES), voters(0, 0, 3, 600))).isEmpty();
+    }
+}

@@ -1,0 +1,63 @@
+package io.synap.replication.replica;
+
+import io.synap.protocol.HashSlots;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.snapshot.ManifestStore;
+import io.synap.replication.snapshot.StorageManifest;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/** Changes what replicas confirm and what primaries know, for planted bugs. No state. */
+final class MessageForger {
+    private static final byte ACKNOWLEDGED = 8;
+    private static final int APPLIED = 9;
+    private static final int POSITION_BYTES = 16;
+
+    private MessageForger() {}
+
+    /** A confirmation of more than is true: that what is applied is stored, or that everything is. */
+    static byte[] confirm(byte[] frame, boolean everything) {
+        if (frame[8] != ACKNOWLEDGED) {
+            return frame;
+        }
+        ByteBuffer changed = ByteBuffer.wrap(frame.clone());
+        LogPosition applied = everything
+                ? new LogPosition(Long.MAX_VALUE, 0)
+                : new LogPosition(changed.getLong(APPLIED), changed.getLong(APPLIED + 8));
+        for (int at = APPLIED; at <= APPLIED + POSITION_BYTES; at += POSITION_BYTES) {
+            changed.putLong(at, applied.segment()).putLong(at + 8, applied.offset());
+        }
+        CRC32C crc = new CRC32C();
+        crc.update(changed.array(), 4, frame.length - 4);
+        return changed.putInt(0, (int) crc.getValue()).array();
+    }
+
+    /** A planted bug: histories seem to contain everything of those before them. */
+    static ReplicationStorage withoutBranches(ReplicationStorage source) {
+        long[] all = new long[HashSlots.SHARDS];
+        Arrays.fill(all, Long.MAX_VALUE);
+        List<ReplicationHistory> histories = source.manifest().manifest().histories().stream()
+                .map(each -> each.origin() instanceof ReplicationHistory.Origin.Branched from
+                        ? new ReplicationHistory(
+                                each.id(),
+                                new ReplicationHistory.Origin.Branched(
+                                        from.parent(), SequenceVector.of(all), from.cause()),
+                                each.startedMillis())
+                        : each)
+                .toList();
+        ManifestStore wrong =
+                new ManifestStore(source.files(), source.directory(), new StorageManifest(histories, List.of(), 0));
+        return new ReplicationStorage(
+                source.directory(),
+                source.files(),
+                source.machine(),
+                source.log(),
+                source.snapshots(),
+                wrong,
+                source.hashSeed());
+    }
+}

@@ -1,0 +1,258 @@
+package io.synap.replication.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.protocol.HashSlots;
+import io.synap.replication.AwaitConditions;
+import io.synap.replication.PersistenceOptions;
+import io.synap.replication.TestNode;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.fullsync.FullSyncReceiver;
+import io.synap.replication.fullsync.HashSeed;
+import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.RecordBuilder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** A primary and a replica with simulated disks, whose links run in steps of the test's thread. */
+final class ReplicaPair implements AutoCloseable {
+    static final Path REPLICA = Path.of("/replica");
+    private static final long STEP_NANOS = 2_000_000;
+    private static final ReplicaOfState FOLLOWING =
+            new ReplicaOfState("primary:15600", "primary:15600", false, SequenceVector.ZERO);
+
+    final SimulatedFileStore primaryFiles = new SimulatedFileStore();
+    final SimulatedFileStore replicaFiles = new SimulatedFileStore();
+    final Random random;
+    TestNode primary;
+    TestNode replica;
+    ReplicaRegistry replicas;
+    ReplicationReceiver follower;
+    boolean replaces;
+    FsyncPolicy replicaFsync = FsyncPolicy.EVERYSEC;
+    String secret = "shared";
+    /** How many bytes a second the replica is sent; 0 for no limit. */
+    long rate;
+    /** Whether the replica's data can be shown. */
+    boolean shown;
+
+    int copies;
+    /** The monotonic clock. Only steps and the test advance it. */
+    private final AtomicLong nanos = new AtomicLong(System.nanoTime());
+
+    private final ReplicationClocks timing = new ReplicationClocks(nanos::get, System::currentTimeMillis);
+    private @Nullable ReplicationSender feed;
+    private List<ReplicationMessage> greeting = List.of();
+
+    ReplicaPair(long seed) throws IOException {
+        random = new Random(seed);
+        openPrimary(primaryFiles);
+        replica = open();
+        follower = follow();
+    }
+
+    void openPrimary(SimulatedFileStore files) throws IOException {
+        primary = new TestNode(TestNode.DIRECTORY, files, TestNode.options(FsyncPolicy.EVERYSEC), random.nextLong());
+        replicas = new ReplicaRegistry(source(primary, 1), timing);
+    }
+
+    void reopenPrimary(SimulatedFileStore files) throws IOException {
+        cut();
+        primary.close();
+        openPrimary(files);
+    }
+
+    /** Instead of the primary, something answers that sends these messages. */
+    void greetsWith(ReplicationMessage... messages) {
+        greeting = List.of(messages);
+    }
+
+    private ReplicationStorage source(TestNode node, long seed) {
+        return node.persistence().source(seed);
+    }
+
+    private TestNode open() throws IOException {
+        PersistenceOptions options = TestNode.options(replicaFsync);
+        return new TestNode(
+                REPLICA,
+                replicaFiles,
+                new PersistenceOptions(options.log(), options.snapshots(), 1, true),
+                random.nextLong());
+    }
+
+    private ReplicationReceiver follow() throws IOException {
+        ReplicaOfState following = ReplicaOfState.at(replicaFiles, REPLICA, FOLLOWING.primary());
+        if (replaces) {
+            following = following.changed(FOLLOWING.primary(), true);
+        }
+        long seed = HashSeed.of(replicaFiles, REPLICA, random);
+        return new ReplicationReceiver(
+                source(replica, seed),
+                new Node(),
+                new ReplicaOptions(
+                        new ReplicationSecret("shared"),
+                        "replica",
+                        new ClientPorts(3, 4),
+                        Long.toString(random.nextLong()),
+                        following,
+                        Clock.systemUTC(),
+                        random,
+                        () -> {}),
+                timing,
+                this::connect,
+                false);
+    }
+
+    private ReplicationLink connect() {
+        MemoryLink[] ends = MemoryLink.pair("replica", "primary");
+        if (!greeting.isEmpty()) {
+            greeting.forEach(new ReplicationChannel(ends[1])::send);
+            return ends[0];
+        }
+        byte[] nonce = new byte[32];
+        random.nextBytes(nonce);
+        feed = new ReplicationSender(
+                source(primary, 1),
+                replicas,
+                new PrimaryOptions(
+                        new ReplicationSecret(secret),
+                        () -> rate,
+                        () -> false,
+                        () -> "primary",
+                        () -> new ClientPorts(1, 2),
+                        () -> {}),
+                timing,
+                ends[1],
+                nonce);
+        return ends[0];
+    }
+
+    /** Runs both sides until the condition is true. */
+    void runUntil(BooleanSupplier condition) {
+        AwaitConditions.awaitTrue(120, () -> {
+            step();
+            return condition.getAsBoolean();
+        });
+    }
+
+    void step() {
+        long wait = follower.step();
+        ReplicationSender open = feed;
+        if (open == null) {
+            // The replica waits before it connects again.
+            pass(wait);
+        } else {
+            try {
+                wait = Math.min(wait, open.step());
+                if (open.isOver()) {
+                    open.close();
+                    feed = null;
+                }
+            } catch (IOException ended) {
+                cut();
+            }
+        }
+        pass(STEP_NANOS);
+        LockSupport.parkNanos(Math.min(wait, 100_000));
+    }
+
+    void pass(long elapsedNanos) {
+        nanos.addAndGet(elapsedNanos);
+    }
+
+    /** The network cuts the link. */
+    void cut() {
+        ReplicationSender open = feed;
+        feed = null;
+        if (open != null) {
+            try {
+                open.close();
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        }
+    }
+
+    boolean isSame() {
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            if (!primary.state().content(shard).equals(replica.state().content(shard))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    void reopenReplica() throws IOException {
+        follower.close();
+        replica.close();
+        shown = false;
+        replica = open();
+        follower = follow();
+    }
+
+    @Override
+    public void close() throws IOException {
+        cut();
+        follower.close();
+        replica.close();
+        primary.close();
+    }
+
+    private final class Node implements ReplicaCallbacks {
+        @Override
+        public void replay(RecordBuilder record) {
+            for (int i = 0; i < record.count(); i++) {
+                replica.state().replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
+            }
+            replica.log().append(record);
+        }
+
+        @Override
+        public void accepted(ClientPorts ports) {
+            assertThat(ports).isEqualTo(new ClientPorts(1, 2));
+        }
+
+        @Override
+        public void copying() {
+            shown = false;
+            copies++;
+        }
+
+        @Override
+        public void complete() {
+            FullSyncReceiver.deleteReplaced(replicaFiles, REPLICA);
+            shown = true;
+        }
+
+        @Override
+        public void reopen() {
+            try {
+                reopenReplica();
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        }
+
+        @Override
+        public void failed(Throwable reason) {
+            throw new AssertionError(reason);
+        }
+
+        @Override
+        public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
+            return new PersistedClock("boot", stateMillis, 0);
+        }
+    }
+}

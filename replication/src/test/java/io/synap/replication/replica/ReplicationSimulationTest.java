@@ -1,0 +1,55 @@
+package io.synap.replication.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.replication.SeededTestRunner;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class ReplicationSimulationTest {
+    private static final int SEEDS = 15;
+    private static final int SEEDS_FOR_A_BUG = 400;
+
+    /** Returns what happened last. */
+    private static List<String> run(long seed, PlantedBug bug) {
+        try (ReplicationSimulation simulation = new ReplicationSimulation(seed, bug)) {
+            simulation.run();
+            return simulation.events();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    @Test
+    void replicasStayCopiesWhateverFails() {
+        SeededTestRunner.run(SEEDS, seed -> run(seed, PlantedBug.NONE));
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void plantedBugsAreFound(PlantedBug bug) {
+        assertThatThrownBy(() -> {
+                    for (long seed = 0; seed < SEEDS_FOR_A_BUG; seed++) {
+                        run(seed, bug);
+                    }
+                })
+                .as("no seed finds %s", bug)
+                .isInstanceOf(AssertionError.class)
+                .hasMessageFindingMatch(bug.finding);
+    }
+
+    @Test
+    void bothReplicasLoseTheirDisksAndOneCopiesTheOther() {
+        run(1_337, PlantedBug.NONE);
+    }
+
+    @Test
+    void aSeedRepeatsExactly() {
+        assertThat(run(7, PlantedBug.NONE)).isNotEmpty().isEqualTo(run(7, PlantedBug.NONE));
+    }
+}

@@ -1,8 +1,0 @@
-package io.synap.server.call;
-
-/** There is no memory for the reply of a command. Nothing has changed, and the command is executed again later. */
-final class ReplyBackpressureException extends RuntimeException {
-    ReplyBackpressureException() {
-        super("no memory for the reply", null, false, false);
-    }
-}

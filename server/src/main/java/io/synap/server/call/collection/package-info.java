@@ -1,5 +1,0 @@
-/** Collections, scripts and transactions by name. The handlers of the Redis protocol do the work. */
-@NullMarked
-package io.synap.server.call.collection;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,205 @@
+package io.synap.server.cluster.forwarding;
+
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.LeaderTracker;
+import io.synap.server.core.node.LeaderTracker.Server;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.node.ShardGroupTopology;
+import io.synap.server.core.socket.TcpKeepAlive;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.ConnectOptions;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.net.NetSocket;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the leader of a cluster for the clients of another member, and aborts requests in flight to former leaders,
+ * which may never respond. Confined to one event loop.
+ */
+public final class LeaderRouter {
+    /** A request that needs a leader. Its client can have disconnected in the meantime. */
+    public interface Request {
+        /** This node leads. */
+        void executeHere();
+
+        /** There was no leader in time. */
+        void giveUp();
+
+        /** @param again looks for the leader again, if this one cannot be reached */
+        void passOn(Server leader, Runnable again);
+    }
+
+    public static final int CONNECT_MILLIS_MAX = 2_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderRouter.class);
+    private static final int OPEN_SECONDS_MAX = 3;
+    private static final long SWEEP_MILLIS = 250;
+
+    /** Long enough that one late answer of a leader ends nothing. */
+    private static final long LEADERLESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+
+    private final DataNode node;
+    private final Vertx vertx;
+    private final Context context;
+    /** The requests in flight, with their leaders. */
+    private final Map<Runnable, Server> inFlight = new HashMap<>();
+    /** When each group was last seen with a leader. */
+    private final Map<Integer, Long> ledNanos = new HashMap<>();
+
+    /** Created when first needed. */
+    private @Nullable NetClient client;
+
+    public LeaderRouter(DataNode node, Vertx vertx, Context context) {
+        this.node = node;
+        this.vertx = vertx;
+        this.context = context;
+        LeaderTracker leadership = node.leadership();
+        if (leadership != null) {
+            leadership.onLeader(name -> context.runOnContext(changed -> endOthers(ShardGroupTopology.OWN, name)));
+            node.groups().onLeader(leader -> context.runOnContext(changed -> endOthers(leader.group(), leader.name())));
+            vertx.setPeriodic(SWEEP_MILLIS, timer -> sweep(leadership, System.nanoTime()));
+        }
+    }
+
+    private void endOthers(int group, String leader) {
+        end(each -> each.group() == group && !each.name().equals(leader));
+    }
+
+    /** Ends what groups have not answered, if they have had no leader for some time. */
+    private void sweep(LeaderTracker leadership, long nowNanos) {
+        if (leadership.otherLeader() != null) {
+            ledNanos.put(ShardGroupTopology.OWN, nowNanos);
+        }
+        for (int group : node.groups().others()) {
+            if (node.groups().leader(group) != null || !ledNanos.containsKey(group)) {
+                ledNanos.put(group, nowNanos);
+            }
+        }
+        ledNanos.forEach((group, led) -> {
+            if (nowNanos - led > LEADERLESS_NANOS_MAX) {
+                end(each -> each.group() == group);
+            }
+        });
+    }
+
+    private void end(Predicate<Server> lost) {
+        List<Runnable> ends = inFlight.entrySet().stream()
+                .filter(each -> lost.test(each.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+        ends.forEach(inFlight::remove);
+        ends.forEach(Runnable::run);
+    }
+
+    /**
+     * Looks for the leader of the group that serves a shard, for as long as a request may wait.
+     *
+     * @param request is executed here if that is the own group
+     */
+    public void find(int shard, Request request) {
+        poll(shard, request, deadline());
+    }
+
+    private void poll(int shard, Request request, long deadline) {
+        int number = node.groups().server(shard);
+        Server leader = node.groups().leader(number);
+        Runnable again = () -> vertx.setTimer(LeaderTracker.LOOK_MILLIS, timer -> poll(shard, request, deadline));
+        decide(request, number == node.groups().self(), leader, again, deadline);
+    }
+
+    /** Looks for the leader, for as long as a request may wait. */
+    public void find(Request request) {
+        poll(request, deadline());
+    }
+
+    private static long deadline() {
+        return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    }
+
+    private void poll(Request request, long deadline) {
+        LeaderTracker leadership = node.leadership();
+        Server leader = leadership == null ? null : leadership.otherLeader();
+        Runnable again = () -> vertx.setTimer(LeaderTracker.LOOK_MILLIS, timer -> poll(request, deadline));
+        decide(request, node.role() == ReplicationRole.PRIMARY, leader, again, deadline);
+    }
+
+    private static void decide(
+            Request request, boolean isHere, @Nullable Server leader, Runnable again, long deadline) {
+        if (isHere) {
+            request.executeHere();
+        } else if (System.nanoTime() - deadline > 0) {
+            request.giveUp();
+        } else if (leader == null) {
+            again.run();
+        } else {
+            request.passOn(leader, again);
+        }
+    }
+
+    /** Opens a connection to a port of the leader. */
+    public void connect(
+            Server leader, int port, @Nullable ClientSSLOptions secure, Consumer<NetSocket> use, Runnable again) {
+        NetClient present = client;
+        if (present == null) {
+            NetClientOptions options =
+                    new NetClientOptions().setTcpNoDelay(true).setConnectTimeout(CONNECT_MILLIS_MAX);
+            TcpKeepAlive.detect(options, 0);
+            present = vertx.createNetClient(options);
+            client = present;
+        }
+        ConnectOptions address = new ConnectOptions()
+                .setHost(leader.host())
+                .setPort(port)
+                .setSsl(secure != null)
+                .setSslOptions(secure);
+        // Without a handler, Vert.x logs the reset by a killed leader as an error.
+        Future<NetSocket> opening = present.connect(address)
+                .map(socket -> socket.exceptionHandler(broken -> {
+                    LOG.debug("a connection to the leader has failed", broken);
+                    var _ = socket.close();
+                }));
+        open(opening, use, NetSocket::close, again);
+    }
+
+    /** Uses what opens in time. What opens too late is ended. */
+    public static <T> void open(Future<T> opening, Consumer<T> use, Function<T, Future<?>> end, Runnable again) {
+        opening.timeout(OPEN_SECONDS_MAX, TimeUnit.SECONDS).onComplete(use::accept, failed -> {
+            LOG.debug("the leader cannot be reached", failed);
+            opening.onSuccess(late -> {
+                var _ = end.apply(late);
+            });
+            again.run();
+        });
+    }
+
+    /** Adds what a leader has to answer, with what ends it without a response. */
+    public void add(Runnable end, Server leader) {
+        inFlight.put(end, leader);
+        LeaderTracker leadership = node.leadership();
+        Server present = leadership != null && leader.group() == ShardGroupTopology.OWN
+                ? leadership.leader()
+                : node.groups().leader(leader.group());
+        if (present != null && !present.name().equals(leader.name())) {
+            // It has changed since the connection was opened.
+            context.runOnContext(added -> endOthers(present.group(), present.name()));
+        }
+    }
+
+    /** Removes what a leader has answered; returns false if it was ended before. */
+    public boolean remove(Runnable end) {
+        return inFlight.remove(end) != null;
+    }
+}

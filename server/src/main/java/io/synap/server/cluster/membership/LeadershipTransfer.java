@@ -1,0 +1,148 @@
+package io.synap.server.cluster.membership;
+
+import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.MemberCapabilities;
+import io.synap.replication.raft.RaftNode;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Transfers the leadership to another voter, without a reload. Confined to the thread that changes the role. Clients
+ * wait for some milliseconds, and have to connect again.
+ */
+final class LeadershipTransfer {
+    /** Why the leadership is transferred, which decides how much memory the successor needs. */
+    enum Reason {
+        /** The successor must hold the data, or have about the limit of this member, as in a full cache. */
+        DRAIN,
+        /** As {@link #DRAIN} if there is such a voter. Otherwise any will do, because one would be elected anyway. */
+        SHUTDOWN,
+        /** The successor must hold the data, or have a higher limit, so that small members do not take turns. */
+        OUT_OF_MEMORY
+    }
+
+    /**
+     * One transfer.
+     *
+     * @param successor empty for the most up-to-date voter
+     * @param client the client that keeps its connection for the response; 0 for none
+     * @param deadlineNanos the transfer does not begin later, when its caller may have given up
+     */
+    record Request(Reason reason, String successor, long client, long deadlineNanos) {
+        Request(Reason reason, String successor, long client) {
+            this(reason, successor, client, System.nanoTime() + BEGIN_NANOS_MAX);
+        }
+
+        Request(Reason reason) {
+            this(reason, "", 0);
+        }
+
+        boolean isExpired() {
+            return System.nanoTime() - deadlineNanos > 0;
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
+    private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long COMMIT_MILLIS_MAX = 1_000;
+
+    private final DataNode node;
+    private final ReplicatedLog log;
+    private final MemberCapabilitiesCache capabilitiesCache;
+
+    LeadershipTransfer(DataNode node, ReplicatedLog log, MemberCapabilitiesCache capabilitiesCache) {
+        this.node = node;
+        this.log = log;
+        this.capabilitiesCache = capabilitiesCache;
+    }
+
+    /** @throws IOException if this member still leads; the message has the reason */
+    void run(RaftNode raftNode, Request request) throws IOException, InterruptedException {
+        ClusterStatus status = raftNode.status();
+        List<String> successors = successors(status, request);
+        stopWrites(request);
+        long begin = System.nanoTime();
+        boolean committed = log.prepareTransfer(COMMIT_MILLIS_MAX);
+        if (committed) {
+            var _ = node.clients().disconnect(client -> client.id() != request.client());
+            for (String successor : successors) {
+                if (raftNode.transferLeadership(successor)) {
+                    log.becomeFollower();
+                    node.become(ReplicationRole.REPLICA);
+                    LOG.info(
+                            "{} leads the cluster instead of this server, which did not write for {} ms",
+                            successor,
+                            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+                    return;
+                }
+            }
+            log.becomeLeader(status.term(), raftNode);
+        }
+        node.become(ReplicationRole.REPLICA);
+        node.become(ReplicationRole.PRIMARY);
+        throw new IOException(committed ? "no other member takes over" : "the members do not agree in time");
+    }
+
+    private void stopWrites(Request request) throws IOException {
+        if (request.isExpired()) {
+            throw new IOException("the leader is busy, and has not started the leadership transfer; retry later");
+        }
+        while (node.longScriptLocks().isAnyHeld() || !node.tryBecome(ReplicationRole.LOADING)) {
+            LockSupport.parkNanos(POLL_NANOS);
+            if (request.isExpired() || Thread.currentThread().isInterrupted()) {
+                throw new IOException("a script is running on the leader, which keeps its leadership; retry after the"
+                        + " script, or stop it with SCRIPT KILL");
+            }
+        }
+    }
+
+    private List<String> successors(ClusterStatus status, Request request) throws IOException {
+        List<String> voters = status.successors().stream()
+                .filter(name -> request.successor().isEmpty() || name.equals(request.successor()))
+                .toList();
+        if (voters.isEmpty()) {
+            throw new IOException(
+                    request.successor().isEmpty()
+                            ? "no other member can lead now; './synap cluster status' shows them"
+                            : request.successor() + " does not answer the leader");
+        }
+        Map<String, MemberCapabilities> responses = capabilitiesCache.fetch(voters);
+        List<String> suitable = new ArrayList<>();
+        List<String> objections = new ArrayList<>();
+        for (String name : voters) {
+            MemberCapabilities capabilities = responses.get(name);
+            if (capabilities == null) {
+                objections.add(name + " does not answer");
+            } else if (hasMemory(capabilities.memoryBytesMax(), request.reason())) {
+                suitable.add(name);
+            } else {
+                objections.add(name + " has a memory.max of " + (capabilities.memoryBytesMax() >> 20)
+                        + MemberCapabilities.MEGABYTES);
+            }
+        }
+        if (suitable.isEmpty() && request.reason() != Reason.SHUTDOWN) {
+            throw new IOException("no successor can take over the "
+                    + Math.ceilDiv(node.budget().usedBytes(), 1 << 20) + MemberCapabilities.MEGABYTES + " of data: "
+                    + String.join(", ", objections));
+        }
+        return suitable.isEmpty() ? voters : suitable;
+    }
+
+    private boolean hasMemory(long limit, Reason reason) {
+        long own = capabilitiesCache.own().memoryBytesMax();
+        return limit >= node.budget().usedBytes()
+                || (reason == Reason.OUT_OF_MEMORY
+                        ? MemberCapabilities.isMoreMemory(limit, own)
+                        : !MemberCapabilities.isMoreMemory(own, limit));
+    }
+}

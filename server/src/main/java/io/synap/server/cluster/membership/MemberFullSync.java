@@ -1,0 +1,235 @@
+package io.synap.server.cluster.membership;
+
+import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.raft.AppliedIndex;
+import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.MemberCapabilities;
+import io.synap.replication.raft.MemberStatus;
+import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.raft.RaftNode;
+import io.synap.replication.raft.VoterPromotion;
+import io.synap.replication.replica.ClientPorts;
+import io.synap.replication.replica.ReplicationStorage;
+import io.synap.server.cluster.replica.PersistentState;
+import io.synap.server.config.ClusterConfig;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs while a non-voting server gets a full sync from a member. Thread-safe. When it has caught up to an applied
+ * index, it restarts there as a voter. Without a vacancy it stays a spare.
+ */
+public final class MemberFullSync implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberFullSync.class);
+    private static final long POLL_MILLIS = 200;
+    private static final long CHECK_MILLIS = 5_000;
+    private static final int MISSES_MAX = 3;
+
+    private final RaftGroupClient group;
+    private final String self;
+    private final DataNode node;
+    private final PersistentState stored;
+    private final VoterPromotion promotion;
+    private final SpareLeaderTracker leader;
+    private final Consumer<String> sourceToken;
+    private final Runnable restart;
+    private final CountDownLatch closing = new CountDownLatch(1);
+    /** How often the member whose data is copied did not answer. Confined to the thread that copies, as the following. */
+    private int misses;
+
+    private boolean isSpare;
+
+    /**
+     * @param group as the configuration names it
+     * @param sourceToken receives the token that the copied member requires
+     * @param restart lets the server start again as a member
+     */
+    public MemberFullSync(
+            ClusterConfig config,
+            RaftGroupClient group,
+            DataNode node,
+            PersistentState stored,
+            Supplier<MemberCapabilities> capabilities,
+            ClientPorts ports,
+            Consumer<String> sourceToken,
+            Runnable restart) {
+        this.group = group;
+        this.self = config.node();
+        this.node = node;
+        this.stored = stored;
+        this.promotion = promotion(config, source());
+        this.leader = new SpareLeaderTracker(group, node, capabilities, ports);
+        this.sourceToken = sourceToken;
+        this.restart = restart;
+    }
+
+    static VoterPromotion promotion(ClusterConfig config, ReplicationStorage data) {
+        return new VoterPromotion(data.files(), data.directory(), config.spare(), config.replaceAfterSeconds());
+    }
+
+    public void start() {
+        Thread.ofVirtual().name("synap-member-copy").start(this::run);
+    }
+
+    private void run() {
+        MemberStatus wanted = null;
+        long checked = System.nanoTime();
+        try (leader) {
+            leader.start();
+            while (!closing.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                SpareLeaderTracker.LeaderView view = leader.poll(source().sequences());
+                if (System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
+                    if (switchSourceIfLost(view)) {
+                        return;
+                    }
+                    checked = System.nanoTime();
+                }
+                if (node.role() != ReplicationRole.REPLICA) {
+                    continue;
+                }
+                if (wanted == null) {
+                    wanted = view == null ? fetchMemberStatus() : view.memberStatus();
+                }
+                if (wanted != null && wanted.sequences().isWithin(source().sequences())) {
+                    ClusterStatus status = view == null ? status() : view.status();
+                    if (status != null && canVote(status)) {
+                        join(Objects.requireNonNull(wanted.appliedIndex()), status);
+                        return;
+                    }
+                    wanted = null;
+                }
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        } catch (IOException | RuntimeException failed) {
+            if (closing.getCount() > 0) {
+                var _ = node.fault(failed);
+            } else {
+                LOG.debug("the full sync has ended while the server stops", failed);
+            }
+        }
+    }
+
+    private boolean canVote(ClusterStatus status) {
+        try {
+            if (status.member(self).isPresent()
+                    || promotion.vacancy(group, self, status).isPresent()) {
+                return true;
+            }
+        } catch (IOException unreachable) {
+            LOG.debug("the leader does not answer", unreachable);
+            return false;
+        }
+        if (!isSpare && !status.leader().isEmpty()) {
+            LOG.info(
+                    "this server stands by as a spare, beside {} voters",
+                    status.voters().size());
+            isSpare = true;
+        }
+        return false;
+    }
+
+    /**
+     * Copies from another member if the present one is unreachable for some time, is cut off from the leader, or has
+     * another port. Returns whether it does.
+     */
+    private boolean switchSourceIfLost(SpareLeaderTracker.@Nullable LeaderView view) throws IOException {
+        String other = null;
+        for (ClusterMember each : group.others(self)) {
+            try {
+                if ((view != null && view.isUnreachable(each.name()))
+                        || group.discover(each) != RaftGroupClient.BootstrapStage.EXISTS) {
+                    continue;
+                }
+                SequenceVector own = source().sequences();
+                MemberStatus its = group.call(each.name());
+                String address = each.host() + ":" + its.replicationPort();
+                if (address.equals(stored.following().primary())) {
+                    sourceToken.accept(its.requiresToken() ? its.token() : "");
+                    misses = 0;
+                    return false;
+                }
+                // One that has less than this server would send it all data again.
+                other = its.replicationPort() != 0 && own.isWithin(its.sequences()) ? address : other;
+            } catch (IOException | RuntimeException unreachable) {
+                LOG.debug("{} does not answer", each.name(), unreachable);
+            }
+        }
+        misses++;
+        if (other == null || misses < MISSES_MAX) {
+            return false;
+        }
+        LOG.info(
+                "{} does not answer any more, so this server copies the data of {}",
+                stored.following().primary(),
+                other);
+        follow(stored.following().changed(other, true));
+        return true;
+    }
+
+    /** The status of any other member; null if none with an applied index responds. */
+    private @Nullable MemberStatus fetchMemberStatus() {
+        for (ClusterMember other : group.others(self)) {
+            try {
+                if (group.discover(other) == RaftGroupClient.BootstrapStage.EXISTS) {
+                    MemberStatus response = group.call(other.name());
+                    if (response.appliedIndex() != null) {
+                        return response;
+                    }
+                }
+            } catch (IOException | RuntimeException unreachable) {
+                LOG.debug("{} does not answer", other.name(), unreachable);
+            }
+        }
+        return null;
+    }
+
+    private @Nullable ClusterStatus status() {
+        try {
+            return group.status();
+        } catch (IOException unreachable) {
+            LOG.debug("no member answers", unreachable);
+            return null;
+        }
+    }
+
+    private ReplicationStorage source() {
+        return Objects.requireNonNull(stored.source());
+    }
+
+    private synchronized void join(AppliedIndex appliedIndex, ClusterStatus status) throws IOException {
+        if (closing.getCount() == 0) {
+            return;
+        }
+        // In this order: an applied index is only true for data that is on the disk.
+        source().log().awaitSynced(source().log().appended());
+        RaftNode.installConfiguration(source(), self, appliedIndex, status);
+        appliedIndex.write(source().files(), source().directory());
+        LOG.info("this server has the data of the cluster, and restarts as a voter");
+        follow(stored.following().changed("", false));
+    }
+
+    /** Starts again. Once this object is closed, the folder can belong to the next start already. */
+    private synchronized void follow(ReplicaOfState next) throws IOException {
+        if (closing.getCount() > 0) {
+            stored.change(next);
+            restart.run();
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closing.countDown();
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * This server as a member of a cluster. Start with {@code ClusterMembership}. {@code MemberFullSync} syncs the data
- * before a server votes, and {@code DivergenceDetector} finds members whose data differs.
- */
-@NullMarked
-package io.synap.server.cluster;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,56 @@
+package io.synap.server.cluster.sharding;
+
+import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Encodes the variable-length fields of RPCs between shard groups. Stateless. */
+public final class GroupRpcCodec {
+    private GroupRpcCodec() {}
+
+    public static byte[] bytes(Body body) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        body.writeTo(new DataOutputStream(bytes));
+        return bytes.toByteArray();
+    }
+
+    public static void write(DataOutputStream out, byte[] bytes) throws IOException {
+        out.writeInt(bytes.length);
+        out.write(bytes);
+    }
+
+    /** Other than {@link DataOutputStream#writeUTF}, for a text of any length. */
+    public static void write(DataOutputStream out, String text) throws IOException {
+        write(out, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    public static void write(DataOutputStream out, Map<String, String> texts) throws IOException {
+        out.writeInt(texts.size());
+        for (Map.Entry<String, String> each : texts.entrySet()) {
+            write(out, each.getKey());
+            write(out, each.getValue());
+        }
+    }
+
+    public static byte[] bytes(DataInputStream in) throws IOException {
+        return in.readNBytes(in.readInt());
+    }
+
+    public static String text(DataInputStream in) throws IOException {
+        return new String(bytes(in), StandardCharsets.UTF_8);
+    }
+
+    /** In the order in which they were written. */
+    public static Map<String, String> texts(DataInputStream in) throws IOException {
+        Map<String, String> texts = new LinkedHashMap<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            texts.put(text(in), text(in));
+        }
+        return texts;
+    }
+}

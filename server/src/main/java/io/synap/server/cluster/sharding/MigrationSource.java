@@ -1,0 +1,243 @@
+package io.synap.server.cluster.sharding;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.ShardMigrationFrames;
+import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.state.ImageOverrunException;
+import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.log.OperationLog;
+import io.synap.replication.log.OperationLogTailer;
+import io.synap.server.core.node.DataNode;
+import java.io.IOException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One attempt to migrate a shard to another group, on the leader of the group that has it. Confined to one thread.
+ *
+ * <ol>
+ *   <li>It sends an image of the shard, and then the shard's operations from the log, while clients use the shard.
+ *   <li>When the other group has almost everything, this one commits that the shard is leaving. Requests for it wait.
+ *   <li>The other group gets the last operations, and commits that it serves the shard.
+ *   <li>This group removes its data, and tells clients where the shard is.
+ * </ol>
+ *
+ * <p>After a failure in the first step nothing has changed for clients. After the second step there is no way back,
+ * because the other group may serve the shard already: each leader of this group attempts again until that group
+ * confirms it.
+ */
+final class MigrationSource {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MigrationSource.class);
+
+    /** The shard stops changing when a round has had less than this to send, or after the last round. */
+    private static final long FREEZE_BYTES_MAX = 64 << 10;
+
+    private static final int ROUNDS_MAX = 20;
+    private static final long LOG_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private final DataNode node;
+    private final OperationLog log;
+    private final MigrationCommitter writer;
+    private final GroupLeaderClient target;
+    private final int index;
+    private final int to;
+    private final NativeBuffer header = new NativeBuffer(ShardMigrationFrames.HEADER_BYTES);
+    private final NativeBuffer chunk = new NativeBuffer(MigrationCommitter.CHUNK_BYTES_MAX);
+    private int filled;
+
+    /** What the other group has answered last. */
+    private long step;
+
+    // What the frames so far have reached.
+    private long sequence;
+    private long time;
+
+    MigrationSource(
+            DataNode node, OperationLog log, MigrationCommitter writer, GroupLeaderClient target, int index, int to) {
+        this.node = node;
+        this.log = log;
+        this.writer = writer;
+        this.target = target;
+        this.index = index;
+        this.to = to;
+    }
+
+    void run() throws IOException, InterruptedException {
+        Shard shard = node.engine().shard(index);
+        ShardPlacement first = shard.placement();
+        boolean isLeaving = first.state() == State.LEAVING;
+        ShardPlacement leaving = isLeaving ? first : new ShardPlacement(State.LEAVING, to, first.moves() + 1);
+        // What follows relies on what the group has committed, not on what only this node has executed.
+        writer.commit(isLeaving ? 1L << index : -1L, operations -> ensureMovable(first));
+        step = begin(leaving.moves() - 1, isLeaving, shard.usedBytes());
+        if (step == MigrationTarget.ALREADY_MIGRATED && !isLeaving) {
+            throw new RpcRefusedException("group " + to + " knows of later moves of shard " + index
+                    + "; one of the groups has the data of an earlier time");
+        }
+        if (step != MigrationTarget.ALREADY_MIGRATED) {
+            if (isLeaving) {
+                sendImage();
+                send(MigrationTarget.THEN_SERVE);
+            } else {
+                sendWhileServed(first, leaving);
+            }
+        }
+        writer.setPlacement(index, leaving, new ShardPlacement(State.AWAY, to, leaving.moves()));
+    }
+
+    /** Another member can have led in between. All shards are locked, unless this one is leaving. */
+    private void ensureMovable(ShardPlacement expected) throws IOException {
+        Shard shard = node.engine().shard(index);
+        if (!shard.placement().equals(expected) || (expected.state() != State.LEAVING && !shard.isServed())) {
+            throw new IOException("shard " + index + " has moved meanwhile");
+        }
+        if (shard.isServed()) {
+            ColocationRules.ensureMovable(node.engine(), index);
+        }
+    }
+
+    private long begin(long moves, boolean isLeaving, long bytes) throws IOException {
+        return target.call(MigrationTarget.BEGIN, out -> {
+                    out.writeInt(index);
+                    out.writeInt(node.groups().self());
+                    out.writeLong(moves);
+                    out.writeBoolean(isLeaving);
+                    out.writeLong(bytes);
+                    out.writeLong(node.time().now());
+                    out.writeInt(node.featureLevel().get());
+                })
+                .readLong();
+    }
+
+    private void sendWhileServed(ShardPlacement first, ShardPlacement leaving)
+            throws IOException, InterruptedException {
+        String hold = "move of shard " + index;
+        try (OperationLogTailer tailer = log.follow(node.sequences())) {
+            log.holds().hold(hold, tailer.start().segment());
+            sendImage();
+            send(MigrationTarget.THEN_LOAD);
+            long sent = Long.MAX_VALUE;
+            for (int round = 0; round < ROUNDS_MAX && sent > FREEZE_BYTES_MAX; round++) {
+                sent = addOperations(tailer, Long.MAX_VALUE);
+                send(MigrationTarget.THEN_LOAD);
+            }
+            long begin = System.nanoTime();
+            addUntil(tailer, freeze(first, leaving));
+            send(MigrationTarget.THEN_SERVE);
+            LOG.info(
+                    "shard {} has moved to group {}; its requests waited for {} ms",
+                    index,
+                    to,
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+        } finally {
+            log.holds().release(hold);
+        }
+    }
+
+    /** Returns the sequence of the operation after which the shard does not change. */
+    private long freeze(ShardPlacement first, ShardPlacement leaving) throws IOException, InterruptedException {
+        Shard shard = node.engine().shard(index);
+        long[] last = new long[1];
+        writer.commit(-1L, operations -> {
+            ensureMovable(first);
+            operations.execute(index, new SystemOperation.Place(leaving));
+            last[0] = shard.sequence();
+        });
+        return last[0];
+    }
+
+    private void sendImage() throws IOException, InterruptedException {
+        try (ShardImage image = node.engine().openImage(index)) {
+            while (image.next((items, length) -> add(ShardMigrationFrames.ITEMS, items, Math.toIntExact(length)))) {
+                if (Thread.interrupted()) {
+                    throw new InterruptedException();
+                }
+            }
+            sequence = image.sequence();
+            time = image.time();
+            add(sequence, 0, 0);
+        } catch (ImageOverrunException overrun) {
+            throw new IOException("shard " + index + " changes faster than it is copied", overrun);
+        }
+    }
+
+    /** An operation is in the log's files a moment after its commit. */
+    private void addUntil(OperationLogTailer tailer, long last) throws IOException, InterruptedException {
+        Semaphore readable = new Semaphore(0);
+        Runnable wake = readable::release;
+        log.onReadable(wake);
+        try {
+            log.requestSync();
+            var _ = addOperations(tailer, last);
+            while (sequence < last) {
+                if (!readable.tryAcquire(LOG_NANOS_MAX, TimeUnit.NANOSECONDS)) {
+                    throw new IOException("the log does not have the last operations of shard " + index);
+                }
+                var _ = addOperations(tailer, last);
+            }
+        } finally {
+            log.removeOnReadable(wake);
+        }
+    }
+
+    /** Adds the operations of the shard that the log has, up to a sequence; returns their size. */
+    private long addOperations(OperationLogTailer tailer, long last) throws IOException {
+        long bytes = 0;
+        LogPosition end = log.readableEnd();
+        while (sequence < last && tailer.next(end)) {
+            if (tailer.shard() != index || tailer.sequence() <= sequence) {
+                continue;
+            }
+            sequence = tailer.sequence();
+            time = Math.max(time, tailer.time());
+            long operation = tailer.operation();
+            byte type = EncodedOperation.type(operation);
+            // These are about this group.
+            if (!OperationType.isOfRecords(type) && !OperationType.isOfMoves(type)) {
+                add(sequence, operation, EncodedOperation.length(operation));
+                bytes += EncodedOperation.length(operation);
+            }
+        }
+        return bytes;
+    }
+
+    private void add(long frameSequence, long content, int length) throws IOException {
+        ShardMigrationFrames.putHeader(header.address(), length, frameSequence, time);
+        add(header.address(), ShardMigrationFrames.HEADER_BYTES);
+        add(content, length);
+    }
+
+    private void add(long address, int length) throws IOException {
+        for (int done = 0; done < length; ) {
+            if (filled == MigrationCommitter.CHUNK_BYTES_MAX) {
+                send(MigrationTarget.THEN_NOTHING);
+            }
+            int part = Math.min(length - done, MigrationCommitter.CHUNK_BYTES_MAX - filled);
+            RawMemory.copy(address + done, chunk.address() + filled, part);
+            filled += part;
+            done += part;
+        }
+    }
+
+    private void send(int then) throws IOException {
+        step = target.call(MigrationTarget.CHUNK, out -> {
+                    out.writeInt(index);
+                    out.writeLong(step);
+                    out.writeByte(then);
+                    out.writeLong(sequence);
+                    out.write(RawMemory.toArray(chunk.address(), filled));
+                })
+                .readLong();
+        filled = 0;
+    }
+}

@@ -1,0 +1,176 @@
+package io.synap.server.cluster.sharding;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.MemoryBudget;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives migrating shards from other groups, on the leader. Thread-safe. See {@link MigrationSource} for the steps.
+ *
+ * <p>Each response has the sequence of the shard's last step, and the next request must name it. So a late request, or
+ * one of an earlier attempt, changes nothing.
+ */
+final class MigrationTarget {
+
+    static final String BEGIN = "begin shard";
+    static final String CHUNK = "piece of shard";
+
+    static final String TAKE_OVER = "take over shards";
+
+    /** A shard that is taken over counts as moved at least so much more often than any group knows. */
+    static final long TAKEN_OVER_MOVES = 1 << 16;
+
+    /** The response to {@link #BEGIN} if this group has got the shard before. */
+    static final long ALREADY_MIGRATED = -1;
+
+    /** What follows a chunk. */
+    static final int THEN_NOTHING = 0;
+
+    static final int THEN_LOAD = 1;
+    static final int THEN_SERVE = 2;
+
+    private static final Logger LOG = LoggerFactory.getLogger(MigrationTarget.class);
+
+    /** Deadlines move with a shard, so they end so much too early or too late at most. */
+    private static final long CLOCK_SKEW_MILLIS_MAX = 1_000;
+
+    private static final long SILENT_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
+
+    private final DataNode node;
+    private final MigrationCommitter writer;
+    private final AtomicLongArray lastRequestNanos = new AtomicLongArray(HashSlots.SHARDS);
+
+    MigrationTarget(DataNode node, MigrationCommitter writer) {
+        this.node = node;
+        this.writer = writer;
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            lastRequestNanos.set(shard, System.nanoTime());
+        }
+    }
+
+    /** Removes what has arrived of a shard until now, and expects a copy. */
+    Body begin(DataInputStream in) throws IOException, InterruptedException {
+        int index = in.readInt();
+        ShardPlacement arriving = new ShardPlacement(State.ARRIVING, in.readInt(), in.readLong());
+        boolean isLeaving = in.readBoolean();
+        long bytes = in.readLong();
+        long time = in.readLong();
+        int level = in.readInt();
+        Shard shard = node.engine().shard(index);
+        // Nobody else can serve a shard that is leaving.
+        if (!isLeaving) {
+            ensureFits(bytes - shard.usedBytes(), time, level);
+        }
+        lastRequestNanos.set(index, System.nanoTime());
+        long[] step = {ALREADY_MIGRATED};
+        writer.commit(1L << index, operations -> {
+            if (shard.placement().moves() <= arriving.moves()) {
+                if (shard.isServed()) {
+                    throw new RpcRefusedException("group " + node.groups().self() + " serves shard " + index + " too");
+                }
+                operations.execute(index, new SystemOperation.Place(arriving));
+                step[0] = shard.moveStep();
+            }
+        });
+        return out -> out.writeLong(step[0]);
+    }
+
+    private void ensureFits(long bytes, long time, int level) throws IOException {
+        String group = "group " + node.groups().self();
+        MemoryBudget budget = node.budget();
+        if (budget.maxBytes() > 0 && budget.usedBytes() + bytes > budget.maxBytes()) {
+            throw new RpcRefusedException(group + " has no memory for " + bytes + " more bytes (memory.max)");
+        }
+        if (!node.featureLevel().allows(level)) {
+            String lacks = group + " does not have feature level " + level;
+            // A leader raises the level a moment after its election, so the sender tries again.
+            throw level <= FeatureLevel.MAX
+                    ? new IOException(lacks + " yet; upgrade and start all of its members")
+                    : new RpcRefusedException(lacks + "; upgrade it first");
+        }
+        long skew = Math.abs(node.time().now() - time);
+        if (skew > CLOCK_SKEW_MILLIS_MAX) {
+            throw new IOException("the time of " + group + " differs by " + skew + " ms; it approaches slowly");
+        }
+    }
+
+    /** Stores the next chunk; can load the chunks, and serve the shard. */
+    Body receiveChunk(DataInputStream in) throws IOException, InterruptedException {
+        int index = in.readInt();
+        long after = in.readLong();
+        int then = in.readByte();
+        long sequence = in.readLong();
+        Bytes chunk = Bytes.of(in.readNBytes(MigrationCommitter.CHUNK_BYTES_MAX));
+        Shard shard = node.engine().shard(index);
+        long[] step = new long[1];
+        writer.commit(1L << index, operations -> {
+            ShardPlacement current = shard.placement();
+            if (current.state() != State.ARRIVING || shard.moveStep() != after) {
+                throw new IOException("group " + node.groups().self() + " has given up this copy of shard " + index);
+            }
+            if (chunk.length() > 0) {
+                operations.execute(index, new SystemOperation.Piece(chunk));
+            }
+            if (then != THEN_NOTHING) {
+                operations.execute(index, new SystemOperation.Load(sequence));
+            }
+            if (then == THEN_SERVE) {
+                operations.execute(
+                        index, new SystemOperation.Place(new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
+            }
+            step[0] = shard.moveStep();
+            lastRequestNanos.set(index, System.nanoTime());
+        });
+        if (then == THEN_SERVE) {
+            LOG.info("this group serves shard {}", index);
+        }
+        return out -> out.writeLong(step[0]);
+    }
+
+    /** Serves shards without their data. */
+    Body takeOver(DataInputStream in) throws IOException, InterruptedException {
+        long shards = in.readLong();
+        // By the time, because the highest number may be known only to a group that is lost.
+        ShardPlacement served = new ShardPlacement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
+        writer.commit(shards, operations -> {
+            for (long rest = shards; rest != 0; rest &= rest - 1) {
+                int index = Long.numberOfTrailingZeros(rest);
+                ShardPlacement current = node.engine().shard(index).placement();
+                if (current.state() == State.AWAY || current.state() == State.ARRIVING) {
+                    operations.execute(
+                            index,
+                            new SystemOperation.Place(
+                                    new ShardPlacement(State.AWAY, current.group(), current.moves())));
+                    operations.execute(index, new SystemOperation.Place(served));
+                }
+            }
+        });
+        LOG.warn("this group has taken over {} shards without their data", Long.bitCount(shards));
+        return Body.NONE;
+    }
+
+    /** Removes the copies that nobody continues. The other group still has these shards, and can begin again. */
+    void removeAbandoned() throws IOException, InterruptedException {
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            ShardPlacement current = node.engine().shard(index).placement();
+            if (current.state() == State.ARRIVING
+                    && System.nanoTime() - lastRequestNanos.get(index) > SILENT_NANOS_MAX) {
+                LOG.warn("group {} has not completed the move of shard {}", current.group(), index);
+                writer.setPlacement(index, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
+            }
+        }
+    }
+}

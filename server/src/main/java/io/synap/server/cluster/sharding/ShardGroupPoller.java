@@ -1,0 +1,139 @@
+package io.synap.server.cluster.sharding;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.replication.clock.ClusterTime;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.node.ShardGroupTopology;
+import io.synap.server.core.time.NodeClock;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls another shard group for its leader and its shards, until that group is removed. It runs on each member, on its
+ * own thread.
+ */
+final class ShardGroupPoller {
+
+    static final long INTERVAL_MILLIS = 500;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ShardGroupPoller.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** How far the time catches up in one round: ten percent. */
+    private static final long SLEW_MILLIS = INTERVAL_MILLIS / 10;
+
+    private final DataNode node;
+    private final ShardGroupTopology groups;
+    private final GroupLeaderClientFactory clients;
+    private final TopologyChanges changes;
+    private final MigrationCommitter writer;
+    private final int group;
+
+    ShardGroupPoller(GroupLeaderClientFactory clients, TopologyChanges changes, MigrationCommitter writer, int group) {
+        this.writer = writer;
+        this.node = clients.node();
+        this.groups = node.groups();
+        this.clients = clients;
+        this.changes = changes;
+        this.group = group;
+    }
+
+    boolean run() throws IOException, InterruptedException {
+        boolean answered = true;
+        try (GroupLeaderClient client = clients.of(group, TIMEOUT)) {
+            while (groups.others().contains(group)) {
+                try {
+                    poll(client);
+                    answered = true;
+                } catch (IOException | RuntimeException unreachable) {
+                    groups.leader(group, null);
+                    if (answered && !Thread.currentThread().isInterrupted()) {
+                        LOG.warn("the leader of group {} does not answer: {}", group, unreachable.getMessage());
+                    }
+                    answered = false;
+                }
+                Thread.sleep(INTERVAL_MILLIS);
+            }
+        }
+        return true;
+    }
+
+    private void poll(GroupLeaderClient client) throws IOException, InterruptedException {
+        long begin = System.nanoTime();
+        ShardGroupStatus state = ShardGroupStatus.fetch(client);
+        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
+        state.moves().forEach((shard, moves) -> groups.serves(group, shard, moves));
+        // Clients of a group that was removed must not reach the cluster.
+        groups.leader(
+                group,
+                state.topology().others().contains(groups.self())
+                        ? state.leader().in(group)
+                        : null);
+        syncTime(state.time(), millis);
+        if (node.role() == ReplicationRole.PRIMARY) {
+            for (Map.Entry<Integer, Long> each : state.moves().entrySet()) {
+                dropIfStale(each.getKey(), each.getValue());
+            }
+            var _ = changes.change(current -> {
+                ClusterTopology next =
+                        group == ShardGroupTopology.FIRST ? current.withGroupsOf(state.topology()) : current;
+                return next.members().containsKey(group) ? next.with(group, state.members()) : next;
+            });
+        }
+    }
+
+    /** This group can serve a shard that the other one has got since, if it was restored from a backup or was given up. */
+    private void dropIfStale(int shard, long moves) throws IOException, InterruptedException {
+        ShardPlacement own = node.engine().shard(shard).placement();
+        if (own.state() != State.SERVED || own.moves() >= moves) {
+            return;
+        }
+        if (moves - own.moves() >= MigrationTarget.TAKEN_OVER_MOVES) {
+            // Only a leader that the members still follow knows this for certain.
+            writer.commit(1L << shard, operations -> {});
+            throw node.fault(new IOException("group " + group + " has taken over shard " + shard
+                    + " without its data, which this group has; back this folder up, and start with an empty one"));
+        }
+        writer.setPlacement(shard, own, new ShardPlacement(State.AWAY, group, moves));
+        LOG.warn(
+                "shard {} has moved to group {} after the backup that this group has; its older data was removed",
+                shard,
+                group);
+    }
+
+    /**
+     * Deadlines move with their shards, so the groups need one time. A group without data takes over that of the first one with data. Otherwise the
+     * one that is behind catches up slowly.
+     */
+    private void syncTime(ClusterTime other, long agoMillisMax) {
+        NodeClock time = node.time();
+        boolean leads = node.role() == ReplicationRole.PRIMARY;
+        if (isEmpty()) {
+            if (groups.others().stream()
+                            .filter(each -> groups.shardsOf(each) != 0)
+                            .findFirst()
+                            .orElse(0)
+                    == group) {
+                time.follow(other, agoMillisMax);
+            }
+            if (leads) {
+                time.lead(0);
+            }
+        } else if (leads && groups.shardsOf(group) != 0) {
+            time.lead(Math.min(other.stateMillis(), time.now() + SLEW_MILLIS));
+        }
+    }
+
+    private boolean isEmpty() {
+        return IntStream.range(0, HashSlots.SHARDS)
+                .allMatch(shard -> node.engine().shard(shard).placement().state() == State.AWAY);
+    }
+}

@@ -1,0 +1,76 @@
+package io.synap.server.cluster.sharding;
+
+import io.synap.protocol.HashSlots;
+import io.synap.replication.clock.ClusterTime;
+import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.replica.ClientPorts;
+import io.synap.server.core.node.LeaderTracker.Server;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * The status of a shard group, from its leader. Immutable.
+ *
+ * @param moves its shards, with how often each one has migrated
+ * @param leaving those that are migrating to another group; bit i is shard i
+ * @param usedBytes the size of its data
+ */
+public record ShardGroupStatus(
+        Server leader,
+        List<ClusterMember> members,
+        ClusterTime time,
+        NavigableMap<Integer, Long> moves,
+        long leaving,
+        long keys,
+        long usedBytes,
+        ClusterTopology topology) {
+
+    static final String REQUEST = "state";
+
+    void writeTo(DataOutputStream out) throws IOException {
+        out.writeUTF(leader.name());
+        out.writeUTF(leader.host());
+        out.writeInt(leader.ports().http());
+        out.writeInt(leader.ports().resp());
+        out.writeUTF(leader.token());
+        out.writeUTF(ClusterTopology.print(members));
+        out.writeLong(time.stateMillis());
+        out.writeLong(time.wallAheadMillis());
+        out.writeLong(time.shownAheadMillis());
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            out.writeLong(moves.getOrDefault(shard, -1L));
+        }
+        out.writeLong(leaving);
+        out.writeLong(keys);
+        out.writeLong(usedBytes);
+        out.writeUTF(topology.print());
+    }
+
+    static ShardGroupStatus fetch(GroupLeaderClient client) throws IOException {
+        DataInputStream in = client.call(REQUEST, GroupLeaderClient.Body.NONE);
+        Server leader =
+                new Server(in.readUTF(), in.readUTF(), new ClientPorts(in.readInt(), in.readInt()), in.readUTF());
+        List<ClusterMember> members = ClusterTopology.members(in.readUTF());
+        ClusterTime time = new ClusterTime(in.readLong(), in.readLong(), in.readLong());
+        NavigableMap<Integer, Long> moves = new TreeMap<>();
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            long count = in.readLong();
+            if (count >= 0) {
+                moves.put(shard, count);
+            }
+        }
+        return new ShardGroupStatus(
+                leader,
+                members,
+                time,
+                moves,
+                in.readLong(),
+                in.readLong(),
+                in.readLong(),
+                ClusterTopology.parse(in.readUTF()));
+    }
+}

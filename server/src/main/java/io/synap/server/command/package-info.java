@@ -1,5 +1,0 @@
-/** The command catalogue and access control, shared by all transports. */
-@NullMarked
-package io.synap.server.command;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,60 @@
+package io.synap.server.core.account;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.account.AccountWriter.Author;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.core.value.NativeByteString;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+
+/** The caller and the arguments of an account command. Confined to its event loop. */
+record AccountCallContext(CommandCall call) {
+    ClientIdentity identity() {
+        return call.identity();
+    }
+
+    Author author() {
+        return new Author(identity().user(), call.clientAddress());
+    }
+
+    /** The user whose own password and keys the client may manage; empty if there is none. */
+    String account() {
+        return AccountAuthenticator.accountOf(identity());
+    }
+
+    boolean isAdministrator() {
+        return identity().rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN);
+    }
+
+    /** @throws SynapException NO_PERMISSION if it is neither the client's own account nor the client an administrator */
+    void requireOwn(String user) {
+        if (!isAdministrator() && (user.isEmpty() || !user.equals(account()))) {
+            throw new SynapException(
+                    ErrorCode.NO_PERMISSION, "only an administrator may do that, or the user itself after a login");
+        }
+    }
+
+    /** A name in the path, or in a field if the path has none at this position. */
+    String name(int place, String field) {
+        NativeByteString text = new NativeByteString();
+        call.name(place, text, field);
+        return new String(text.toArray(), StandardCharsets.UTF_8);
+    }
+
+    /** Answers with a list. */
+    void list(String name, List<Map<String, Object>> elements) {
+        call.out().beginObject().name("success").flag(true);
+        call.out().name(name).any(elements).endObject();
+    }
+
+    /** Answers that something was done. */
+    void done(String message) {
+        call.out().beginObject().name("success").flag(true);
+        call.out().name("message").text(message).endObject();
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.server.core.admin;
+
+import io.synap.protocol.HashSlots;
+import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.MemberCapabilities;
+import io.synap.server.cluster.membership.ClusterAdmin;
+import io.synap.server.cluster.sharding.ShardGroupAdmin;
+import io.synap.server.cluster.sharding.ShardGroupStatus;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletionStage;
+
+/** Handlers for cluster commands. Confined to one event loop. */
+final class ClusterHandlers {
+    private final ServerAdmin admin;
+
+    ClusterHandlers(ServerAdmin admin) {
+        this.admin = admin;
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("cluster.status", this::status)
+                .add("cluster.drain", this::drain)
+                .add("cluster.remove", this::remove)
+                .add("cluster.groups", this::groups)
+                .add("cluster.add_group", this::addGroup)
+                .add("cluster.remove_group", this::removeGroup)
+                .add("cluster.move", this::move)
+                .add("cluster.take_over", this::takeOver);
+    }
+
+    /** Returns the leader and the status of each member. */
+    private void status(CommandCall call) {
+        ClusterAdmin cluster = admin.cluster();
+        call.await(cluster.status(), status -> write(call.out(), cluster.self(), status));
+    }
+
+    /** Transfers the leadership. */
+    private void drain(CommandCall call) {
+        String member = call.payload().textOrNull("node");
+        String successor = call.payload().textOrNull("to");
+        answer(call, admin.cluster().drain(member, successor, call.clientId()));
+    }
+
+    /** Removes a member. */
+    private void remove(CommandCall call) {
+        String member = call.payload().text("node");
+        answer(call, admin.cluster().remove(member, call.clientId()));
+    }
+
+    /** Answers the groups, each with its shards. */
+    private void groups(CommandCall call) {
+        call.await(admin.cluster().groups(), groups -> {
+            call.out().beginObject().name("groups").beginArray();
+            groups.forEach(each -> write(call.out(), each));
+            call.out().endArray().endObject();
+        });
+    }
+
+    private void addGroup(CommandCall call) {
+        String members = call.payload().text("nodes");
+        call.await(
+                admin.cluster().addGroup(members),
+                number -> call.out().beginObject().name("group").number(number).endObject());
+    }
+
+    private void removeGroup(CommandCall call) {
+        int group = small(call, "group");
+        answer(call, admin.cluster().removeGroup(group));
+    }
+
+    /** Answers when the shard has moved. */
+    private void move(CommandCall call) {
+        int shard = small(call, "shard");
+        int group = small(call, "group");
+        answer(call, admin.cluster().move(shard, group));
+    }
+
+    private void takeOver(CommandCall call) {
+        int group = small(call, "group");
+        List<Integer> lost = new ArrayList<>();
+        if (call.payload().find("lost") != null) {
+            call.payload().array("lost", HashSlots.SHARDS).forEach(each -> lost.add(each.asInt()));
+        }
+        call.await(
+                admin.cluster().takeOver(group, lost),
+                count -> call.out().beginObject().name("shards").number(count).endObject());
+    }
+
+    private static int small(CommandCall call, String field) {
+        return Math.clamp(call.payload().integer(field), -1, Integer.MAX_VALUE);
+    }
+
+    private static void write(ResultEncoder out, ShardGroupAdmin.GroupOverview group) {
+        ShardGroupStatus state = group.state();
+        out.beginObject().name("group").number(group.number());
+        out.name("leader").text(state == null ? "" : state.leader().name());
+        out.name("members").beginArray();
+        group.members().forEach(each -> out.text(each.toString()));
+        out.endArray();
+        writeShards(out.name("shards"), group.shards());
+        if (state != null) {
+            writeShards(out.name("leaving"), state.leaving());
+            out.name("keys").number(state.keys());
+            out.name("used_bytes").number(state.usedBytes());
+        }
+        out.endObject();
+    }
+
+    private static void writeShards(ResultEncoder out, long shards) {
+        out.beginArray();
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            out.number(Long.numberOfTrailingZeros(rest));
+        }
+        out.endArray();
+    }
+
+    private static void answer(CommandCall call, CompletionStage<Boolean> done) {
+        call.await(
+                done,
+                changed ->
+                        call.out().beginObject().name("changed").flag(changed).endObject());
+    }
+
+    private static void write(ResultEncoder out, String self, ClusterAdmin.Overview overview) {
+        ClusterStatus status = overview.status();
+        out.beginObject().name("node").text(self);
+        out.name("leader").text(status.leader());
+        out.name("term").number(status.term());
+        out.name("feature_level").number(overview.featureLevel());
+        out.name("members").beginArray();
+        for (ClusterStatus.MemberProgress each : status.members()) {
+            out.beginObject().name("name").text(each.member().name());
+            out.name("address").text(each.member().address());
+            out.name("role").text(each.role().name().toLowerCase(Locale.ROOT));
+            out.name("answers").flag(each.reachable());
+            if (each.lag() >= 0) {
+                out.name("behind").number(each.lag());
+            }
+            MemberCapabilities capabilities =
+                    overview.capabilities().get(each.member().name());
+            if (capabilities != null) {
+                out.name("version").text(capabilities.version());
+                out.name("understands").number(capabilities.levelMax());
+                out.name("other_limits").beginArray();
+                overview.differences(each.member().name()).forEach(out::text);
+                out.endArray();
+            }
+            out.endObject();
+        }
+        out.endArray().endObject();
+    }
+}

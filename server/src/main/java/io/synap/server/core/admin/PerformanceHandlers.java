@@ -1,0 +1,118 @@
+package io.synap.server.core.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.operation.NameFormatter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.performance.CustomMetrics;
+import io.synap.server.core.performance.HistogramSnapshot;
+import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Handlers for performance monitor commands. Confined to one event loop. */
+public final class PerformanceHandlers {
+    private final PerformanceMonitor monitor;
+
+    /** Adds the commands to the registry. */
+    public PerformanceHandlers(PerformanceMonitor monitor, CommandRegistry registry) {
+        this.monitor = monitor;
+        registry.add("performance.get", call -> answer(call, monitor.overview()))
+                .add("performance.list_baselines", call -> answer(call, monitor.listBaselines()))
+                .add("performance.set_baseline", this::setBaseline)
+                .add("performance.capture_baselines", call -> answer(call, monitor.captureBaselines(operation(call))))
+                .add("performance.reset_baselines", call -> answer(call, monitor.resetBaselines(operation(call))))
+                .add("performance.list_metrics", call -> answer(call, monitor.listCustom()))
+                .add("performance.record_metric", this::record)
+                .add("performance.delete_metric", this::delete);
+    }
+
+    public PerformanceMonitor monitor() {
+        return monitor;
+    }
+
+    private static void answer(CommandCall call, CompletionStage<Map<String, Object>> result) {
+        call.await(result, value -> call.out().any(value));
+    }
+
+    private static @Nullable String operation(CommandCall call) {
+        return call.arguments().textOrNull("operation");
+    }
+
+    private void setBaseline(CommandCall call) {
+        JsonObjectReader given = call.payload();
+        answer(call, monitor.setBaseline(given.text("operation"), number("mean_ms", given.any("mean_ms"))));
+    }
+
+    private void record(CommandCall call) {
+        JsonObjectReader given = call.payload();
+        String name = name(call);
+        String type = given.text("type");
+        HistogramSnapshot series = monitor.custom()
+                .record(new CustomMetrics.Change(
+                        name,
+                        type,
+                        Objects.requireNonNullElse(given.textOrNull("help"), ""),
+                        given.has("buckets") ? numbers(given, "buckets", CustomMetrics.BUCKETS_MAX) : List.of(),
+                        labels(given),
+                        values(given, type)));
+        ResultEncoder out =
+                call.out().beginObject().name("name").text(name).name("value").fraction(series.sum());
+        if (type.equals(CustomMetrics.HISTOGRAM)) {
+            out.name("count").number(series.count());
+        }
+        out.endObject();
+    }
+
+    private static List<Double> values(JsonObjectReader given, String type) {
+        if (given.has("values")) {
+            if (given.has("value")) {
+                throw JsonObjectReader.invalid("give value or values, not both");
+            }
+            return numbers(given, "values", CustomMetrics.VALUES_MAX);
+        }
+        return List.of(
+                type.equals(CustomMetrics.COUNTER) && !given.has("value") ? 1 : number("value", given.any("value")));
+    }
+
+    private static Map<String, String> labels(JsonObjectReader given) {
+        Map<String, String> labels = new HashMap<>();
+        if (given.has("labels")) {
+            JsonObjectReader object = given.object("labels");
+            object.names().forEach(name -> labels.put(name, object.text(name)));
+        }
+        return labels;
+    }
+
+    private static List<Double> numbers(JsonObjectReader given, String name, int countMax) {
+        return given.array(name, countMax)
+                .valueStream()
+                .map(each -> number(name, each))
+                .toList();
+    }
+
+    private static double number(String name, JsonNode value) {
+        if (!value.isNumber()) {
+            throw JsonObjectReader.invalid("field '" + name + "' takes only numbers");
+        }
+        return value.doubleValue();
+    }
+
+    private void delete(CommandCall call) {
+        boolean deleted = monitor.custom().delete(name(call));
+        call.out().beginObject().name("deleted").flag(deleted).endObject();
+    }
+
+    private static String name(CommandCall call) {
+        NativeByteString name = new NativeByteString();
+        call.name(0, name, "name");
+        return NameFormatter.of(name.toArray());
+    }
+}

@@ -1,0 +1,111 @@
+package io.synap.server.core.admin;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.NameFormatter;
+import io.synap.server.core.command.InfoPermissionFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Handlers for server commands: info, clients, settings. Confined to one event loop. */
+public final class SystemHandlers {
+    private final ServerAdmin admin;
+    private final HttpConnectionRegistry clients;
+    private final CommandRegistry registry;
+
+    /** Adds the commands to the registry. */
+    public SystemHandlers(ServerAdmin admin, HttpConnectionRegistry clients, CommandRegistry registry) {
+        this.admin = admin;
+        this.clients = clients;
+        this.registry = registry;
+        registry.add("info", this::info)
+                .add("client.list", this::clients)
+                .add("client.kill", this::disconnect)
+                .add("config.show", this::settings)
+                .add("config.reload", this::reload)
+                .add("config.set", this::change)
+                .add("slowlog.list", this::slowLog)
+                .add("slowlog.reset", this::resetSlowLog)
+                .add("command.list", this::commands);
+        new ReplicationHandlers(admin.replication()).register(registry);
+        new ClusterHandlers(admin).register(registry);
+    }
+
+    public ServerAdmin admin() {
+        return admin;
+    }
+
+    /** Answers the server's description, or one section of it. */
+    public void info(CommandCall call) {
+        String section = call.arguments().textOrNull("section");
+        Map<String, Object> info = admin.info(section == null ? "" : section);
+        if (info.isEmpty()) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there is no section '" + section + "'");
+        }
+        call.out().any(InfoPermissionFilter.visible(info, call.allowed().rights()));
+    }
+
+    /** Lists the connections of all transports. */
+    public void clients(CommandCall call) {
+        ClientListWriter.begin(call.out());
+        call.defer(new ClientListWriter(clients, admin));
+    }
+
+    /** Disconnects the client of any transport that has the id. */
+    public void disconnect(CommandCall call) {
+        if (!clients.disconnect(call.number(0, "id"))) {
+            throw new SynapException(ErrorCode.CLIENT_NOT_FOUND);
+        }
+        call.out().beginObject().name("disconnected").flag(true).endObject();
+    }
+
+    /** Lists the settings in force, and where they come from. */
+    public void settings(CommandCall call) {
+        List<Map<String, Object>> all = admin.settings();
+        write(call.out(), all);
+    }
+
+    /** Reads the configuration file again. */
+    public void reload(CommandCall call) {
+        call.await(admin.reloadSettings(), changes -> write(call.out(), changes));
+    }
+
+    private void change(CommandCall call) {
+        NativeByteString name = new NativeByteString();
+        call.name(0, name, "name");
+        call.await(
+                admin.changeSetting(
+                        NameFormatter.of(name.toArray()), call.payload().text("value")),
+                _ -> call.out().beginObject().name("success").flag(true).endObject());
+    }
+
+    private void slowLog(CommandCall call) {
+        List<Map<String, Object>> entries = admin.slowLog();
+        call.out().beginObject().name("entries").any(entries);
+        call.out().name("count").number(entries.size()).endObject();
+    }
+
+    private void resetSlowLog(CommandCall call) {
+        admin.resetSlowLog();
+        call.out().beginObject().name("success").flag(true).endObject();
+    }
+
+    private static void write(ResultEncoder out, List<Map<String, Object>> settings) {
+        out.beginObject().name("settings").any(settings);
+        out.name("count").number(settings.size()).endObject();
+    }
+
+    private void commands(CommandCall call) {
+        Set<String> names = registry.names();
+        ResultEncoder out = call.out().beginObject().name("commands").beginArray();
+        for (String name : names) {
+            out.text(name);
+        }
+        out.endArray().name("count").number(names.size()).endObject();
+    }
+}

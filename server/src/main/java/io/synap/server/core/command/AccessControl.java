@@ -1,0 +1,111 @@
+package io.synap.server.core.command;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.security.Authenticator;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.ConnectionAuthState;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a client may execute a command on this node. Every command of every transport asks before it does
+ * anything. Thread-safe.
+ *
+ * <p>This check knows the command, not the names in its arguments. A handler checks each name when it reads it, see {@link
+ * ResourceAccessFilter}.
+ */
+public final class AccessControl {
+    /** A reason to refuse commands beside missing permissions, such as the role of the node. Thread-safe. */
+    public interface Rule {
+        /** Why the client may not execute the command; null when this rule allows it. */
+        @Nullable
+        SynapException refusal(CommandSpec command, Client client);
+
+        /** Whether it allows every command of every client, from now until the event loop has executed the present batch. */
+        default boolean isOpen() {
+            return false;
+        }
+    }
+
+    /** Who sends a command. */
+    public interface Client {
+        /** The number of the connection in the client list; 0 for a client in the server's process. */
+        long clientId();
+
+        /** Who the client is. */
+        ClientIdentity identity();
+
+        /** Its connection. */
+        ConnectionAuthState who();
+
+        /** Whether the client accepts stale reads from a follower. */
+        default boolean allowsStaleReads() {
+            return false;
+        }
+
+        /** Whether it is a cluster client of Redis, which chooses the member for each command itself. */
+        default boolean isClusterAware() {
+            return false;
+        }
+    }
+
+    /** Has no rules and lets every client do everything. */
+    public static final AccessControl OPEN = new AccessControl(List.of());
+
+    private final Authenticator authenticator;
+    private final List<Rule> rules;
+
+    public AccessControl(List<Rule> rules) {
+        this(Authenticator.OPEN, rules);
+    }
+
+    public AccessControl(Authenticator authenticator, List<Rule> rules) {
+        this.authenticator = authenticator;
+        this.rules = List.copyOf(rules);
+    }
+
+    /** Authenticates clients. */
+    public Authenticator authenticator() {
+        return authenticator;
+    }
+
+    /** @throws SynapException if the client has no permission, or a rule refuses the command */
+    public void check(CommandSpec command, Client client) {
+        command.admit(client.identity());
+        SynapException refusal = refusal(command, client);
+        if (refusal != null) {
+            throw refusal;
+        }
+    }
+
+    /** Why a rule refuses the command; null if all rules allow it. Rules can count, so they are asked once for each command. */
+    public @Nullable SynapException refusal(CommandSpec command, Client client) {
+        for (Rule rule : rules) {
+            SynapException refusal = rule.refusal(command, client);
+            if (refusal != null) {
+                return refusal;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * As {@link #check}, for a command that was let in before and is executed in steps. Rules have counted it, and are not asked
+     * again.
+     *
+     * @throws SynapException if the client no longer has the permission
+     */
+    public void checkAgain(CommandSpec command, Client client) {
+        command.admit(client.identity());
+    }
+
+    /** Whether only permissions matter, see {@link Rule#isOpen}. */
+    public boolean isOpen() {
+        for (Rule rule : rules) {
+            if (!rule.isOpen()) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,72 @@
+package io.synap.server.core.command;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Every command of every transport, described once. Thread-safe, immutable. A command's index is its place in
+ * {@link #ALL}: it stays the same while the process lives, for counters in plain arrays.
+ */
+public final class CommandCatalogue {
+    public static final List<CommandSpec> ALL = CollectionCommandCatalogue.after(Stream.of(
+                    KeyCommandCatalogue.ALL,
+                    HashCommandCatalogue.ALL,
+                    SetCommandCatalogue.ALL,
+                    SortedSetCommandCatalogue.ALL,
+                    GeoCommandCatalogue.ALL,
+                    ListCommandCatalogue.ALL,
+                    BitmapCommandCatalogue.ALL,
+                    ScriptCommandCatalogue.ALL,
+                    StreamCommandCatalogue.ALL,
+                    TopicCommandCatalogue.ALL,
+                    QueueCommandCatalogue.ALL,
+                    PubSubCommandCatalogue.ALL,
+                    ServerCommandCatalogue.ALL,
+                    AccountCommandCatalogue.ALL,
+                    PerformanceCommandCatalogue.ALL,
+                    LogCommandCatalogue.ALL)
+            .flatMap(List::stream)
+            .toList());
+
+    private static final Map<String, CommandSpec> BY_NAME =
+            ALL.stream().collect(Collectors.toUnmodifiableMap(CommandSpec::name, Function.identity()));
+
+    private static final Map<String, CommandSpec> BY_REDIS_NAME = ALL.stream()
+            .filter(spec -> !spec.redisName().isEmpty())
+            .collect(Collectors.toUnmodifiableMap(CommandSpec::redisName, Function.identity()));
+
+    private CommandCatalogue() {}
+
+    /** The command with that name of the Redis protocol, in upper case; null when there is none. */
+    public static @Nullable CommandSpec ofRedis(String redisName) {
+        return BY_REDIS_NAME.get(redisName);
+    }
+
+    /** The command of that name; null when there is none. */
+    public static @Nullable CommandSpec find(String name) {
+        return BY_NAME.get(name);
+    }
+
+    /** The command of that name, which must exist. */
+    public static CommandSpec get(String name) {
+        CommandSpec spec = BY_NAME.get(name);
+        if (spec == null) {
+            throw new IllegalArgumentException("no such command: " + name);
+        }
+        return spec;
+    }
+
+    /** The index of a command of the Redis protocol, which must exist. */
+    public static int indexOf(String redisName) {
+        for (int i = 0; i < ALL.size(); i++) {
+            if (ALL.get(i).redisName().equals(redisName)) {
+                return i;
+            }
+        }
+        throw new IllegalArgumentException("no such command: " + redisName);
+    }
+}

@@ -1,0 +1,63 @@
+package io.synap.server.core.command;
+
+import io.synap.server.core.security.PermissionDomain;
+
+/** The family of a command. */
+public enum CommandFamily {
+    /** Values under keys. */
+    KV("string", "@string", PermissionDomain.KV),
+    /** Keys as such: names, types, copies. */
+    KEY("generic", "@keyspace", PermissionDomain.KV),
+    HASH("hash", "@hash", PermissionDomain.KV),
+    LIST("list", "@list", PermissionDomain.KV),
+    SET("set", "@set", PermissionDomain.KV),
+    SORTED_SET("sorted-set", "@sortedset", PermissionDomain.KV),
+    GEO("geo", "@geo", PermissionDomain.KV),
+    BITMAP("bitmap", "@bitmap", PermissionDomain.KV),
+    HYPERLOGLOG("hyperloglog", "@hyperloglog", PermissionDomain.KV),
+    /** Scripts and functions. */
+    SCRIPT("scripting", "@scripting", PermissionDomain.KV),
+    /** Rooms: streams of events, and the groups that share a room's events. */
+    STREAM("stream", "@stream", PermissionDomain.STREAM),
+    /** Topics: events in partitions. */
+    TOPIC("stream", "@stream", PermissionDomain.STREAM),
+    /** Groups whose members own partitions. */
+    GROUP("stream", "@stream", PermissionDomain.STREAM),
+    /** Queues, their messages and their dead letters. */
+    QUEUE("queue", "@queue", PermissionDomain.QUEUE),
+    /** Channels that store nothing. */
+    PUBSUB("pubsub", "@pubsub", PermissionDomain.PUBSUB),
+    /** The members of a room. */
+    PRESENCE("pubsub", "@pubsub", PermissionDomain.STREAM),
+    /** Projects of log analysis. */
+    LOGS("logs", "", PermissionDomain.LOGS),
+    /** The connection that sends the command. */
+    CONNECTION("connection", "@connection", PermissionDomain.ADMIN),
+    /** The server as a whole. */
+    SERVER("server", "", PermissionDomain.ADMIN);
+
+    private final String group;
+    private final String category;
+    private final PermissionDomain domain;
+
+    CommandFamily(String group, String category, PermissionDomain domain) {
+        this.group = group;
+        this.category = category;
+        this.domain = domain;
+    }
+
+    /** Its group in the reply to COMMAND DOCS. */
+    public String group() {
+        return group;
+    }
+
+    /** The kind of resources that its commands use. */
+    PermissionDomain domain() {
+        return domain;
+    }
+
+    /** Its category in access control lists; empty when it has none. */
+    public String category() {
+        return category;
+    }
+}

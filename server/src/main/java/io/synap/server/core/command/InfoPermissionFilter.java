@@ -1,0 +1,45 @@
+package io.synap.server.core.command;
+
+import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** Filters the INFO fields that cover all keys or all channels. Stateless. */
+public final class InfoPermissionFilter {
+    private static final Map<String, PermissionDomain> DOMAINS = Map.ofEntries(
+            Map.entry("keys", PermissionDomain.KV),
+            Map.entry("expires", PermissionDomain.KV),
+            Map.entry("expired_keys", PermissionDomain.KV),
+            Map.entry("evicted_keys", PermissionDomain.KV),
+            Map.entry("keyspace_hits", PermissionDomain.KV),
+            Map.entry("keyspace_misses", PermissionDomain.KV),
+            Map.entry("pubsub_channels", PermissionDomain.PUBSUB),
+            Map.entry("pubsub_patterns", PermissionDomain.PUBSUB),
+            Map.entry("pubsubshard_channels", PermissionDomain.PUBSUB));
+
+    private static final Pattern DATABASE = Pattern.compile("db\\d+");
+
+    private InfoPermissionFilter() {}
+
+    /**
+     * The fields without those that the client may not see: as for DBSIZE, it needs the permission on all names. Values can be
+     * maps of fields too.
+     */
+    public static Map<?, ?> visible(Map<?, ?> fields, EffectivePermissions rights) {
+        if (rights.isUnlimited()) {
+            return fields;
+        }
+        Map<Object, Object> visible = new LinkedHashMap<>();
+        fields.forEach((name, value) -> {
+            PermissionDomain domain =
+                    DATABASE.matcher(name.toString()).matches() ? PermissionDomain.KV : DOMAINS.get(name);
+            if (domain == null || rights.allowAll(domain, Permission.READ)) {
+                visible.put(name, value instanceof Map<?, ?> section ? visible(section, rights) : value);
+            }
+        });
+        return visible;
+    }
+}

@@ -1,0 +1,82 @@
+package io.synap.server.core.command;
+
+import io.synap.analysis.LogAnalysis;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.tail.LiveTailService;
+import io.synap.analysis.window.RequestMetricFeed;
+import io.synap.server.core.quota.RateLimitClass;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The commands of log analysis, which declares them itself. Immutable. */
+public final class LogCommandCatalogue {
+    /** As log analysis declares them. */
+    public static final List<LogCommand> DECLARED = List.copyOf(LogAnalysis.commands());
+
+    /** The arguments of a live tail beside the project, as {@link FieldSchema#of} reads them. */
+    public static final String TAIL_QUERY = LiveTailService.ARGUMENTS + FieldSchema.FILTERS;
+
+    /** The same for a stream of the windows of requests. */
+    public static final String WINDOW_QUERY = RequestMetricFeed.ARGUMENTS + FieldSchema.FILTERS;
+
+    static final List<CommandSpec> ALL = Stream.concat(
+                    DECLARED.stream().map(LogCommandCatalogue::spec),
+                    Stream.of(
+                            CommandSpec.read(
+                                            CommandFamily.LOGS,
+                                            "logs.subscribe",
+                                            "Subscribes to the records of a project.")
+                                    .counts(RateLimitClass.GENERAL),
+                            CommandSpec.read(
+                                            CommandFamily.LOGS,
+                                            "logs.subscribe_analyses",
+                                            "Subscribes to the progress of analyses.")
+                                    .counts(RateLimitClass.GENERAL),
+                            CommandSpec.read(
+                                            CommandFamily.LOGS,
+                                            "monitor.subscribe",
+                                            "Subscribes to the windows of requests.")
+                                    .counts(RateLimitClass.GENERAL),
+                            CommandSpec.read(
+                                            CommandFamily.LOGS, "logs.unsubscribe", "Ends a subscription to a project.")
+                                    .flagged(CommandFlag.LOADING)))
+            .toList();
+
+    private LogCommandCatalogue() {}
+
+    private static CommandSpec spec(LogCommand command) {
+        String name = command.name();
+        boolean administers = command.has(LogCommand.Trait.ADMINISTERS);
+        CommandSpec spec = switch (administers ? ProjectPermission.ADMIN : command.right()) {
+            case READ -> CommandSpec.read(CommandFamily.LOGS, name, command.summary());
+            case WRITE -> CommandSpec.write(CommandFamily.LOGS, name, command.summary());
+            case CONFIGURE -> CommandSpec.configure(CommandFamily.LOGS, name, command.summary());
+            case ADMIN ->
+                CommandSpec.other(CommandFamily.LOGS, Permission.ADMIN, name, command.summary())
+                        .flagged(command.right() == ProjectPermission.READ ? CommandFlag.READONLY : CommandFlag.WRITE);
+        };
+        FieldSchema takes = shape(command.takes());
+        if (!administers && List.of(command.takes().split(" ", -1)).contains("project:string")) {
+            spec = spec.of(ResourceKind.PROJECT, "project");
+        }
+        spec = spec.takes(command.filters() ? takes.withFilters() : takes)
+                .answers(shape(command.answers()))
+                .counts(command.has(LogCommand.Trait.AI) ? RateLimitClass.AI : RateLimitClass.GENERAL);
+        if (command.has(LogCommand.Trait.PUBLIC)) {
+            spec = spec.flagged(CommandFlag.NO_AUTH).withSecrets();
+        }
+        spec = administers ? spec.on(PermissionDomain.ADMIN) : spec;
+        spec = command.has(LogCommand.Trait.REPLAYS) ? spec.on(PermissionDomain.REPLAY) : spec;
+        spec = command.has(LogCommand.Trait.ON_QUEUES) ? spec.on(PermissionDomain.QUEUE) : spec;
+        spec = command.has(LogCommand.Trait.CONSUMES) ? spec.needs(Permission.READ) : spec;
+        spec = command.isLong() ? spec.waiting() : spec;
+        return command.isNamed() ? spec : spec.unnamed();
+    }
+
+    private static FieldSchema shape(String fields) {
+        return fields.isEmpty() ? FieldSchema.NONE : FieldSchema.of(fields);
+    }
+}

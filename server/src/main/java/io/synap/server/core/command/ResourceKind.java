@@ -1,0 +1,12 @@
+package io.synap.server.core.command;
+
+/** The kind of resource that a command argument names. */
+public enum ResourceKind {
+    KEY,
+    QUEUE,
+    ROOM,
+    TOPIC,
+    GROUP,
+    CHANNEL,
+    PROJECT
+}

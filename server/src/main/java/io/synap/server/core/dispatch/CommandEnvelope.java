@@ -1,0 +1,141 @@
+package io.synap.server.core.dispatch;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.SessionId;
+import io.synap.server.core.logging.RequestIdGenerator;
+import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.completion.OperationRequester;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The JSON object around a command's result: {@code {success, request_id, payload, error, code}}, over HTTP and
+ * WebSockets. Stateless.
+ */
+public final class CommandEnvelope {
+    private static final byte[] TAIL = ",\"error\":null,\"code\":null".getBytes(StandardCharsets.US_ASCII);
+    private static final int REQUEST_ID_CHARS_MAX = 256;
+    private static final Set<String> CALLER =
+            Set.of("client_id", "consumer_id", "subscriber_id", "user_id", "request_id");
+
+    private CommandEnvelope() {}
+
+    /** The id that the client gave the request, cut to the limit; null if it gave none. */
+    public static @Nullable String requestId(@Nullable JsonNode given) {
+        if (given == null || !given.isValueNode() || given.isNull()) {
+            return null;
+        }
+        String text = given.asText();
+        return text.length() <= REQUEST_ID_CHARS_MAX ? text : text.substring(0, REQUEST_ID_CHARS_MAX);
+    }
+
+    /**
+     * Who sent the request: the ids in the envelope, or else the known ones.
+     *
+     * @param requestId the id in the envelope; null or empty if it has none
+     * @throws SynapException INVALID_ARGUMENT if the user id is invalid
+     */
+    public static OperationRequester requester(
+            @Nullable String requestId, JsonObjectReader payload, OperationRequester otherwise) {
+        String user = payload.textOrNull("user_id");
+        if (user != null && !RequestIdGenerator.isValid(user)) {
+            throw JsonObjectReader.invalid("'user_id' is 1 to 128 letters, digits and -_.:/+=@");
+        }
+        return new OperationRequester(
+                requestId != null && RequestIdGenerator.isValid(requestId) ? requestId : otherwise.requestId(),
+                user == null ? otherwise.userId() : user);
+    }
+
+    /**
+     * The session and the number of the request: {@code session}, 32 hexadecimal digits, {@code number} and {@code
+     * answered_below}; null if it has no number.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    public static @Nullable IdempotentRequest session(JsonObjectReader envelope) {
+        if (!envelope.has("number")) {
+            return null;
+        }
+        long number = envelope.integer("number");
+        String session = envelope.text("session");
+        return new IdempotentRequest(sessionId(session), number, envelope.integer("answered_below", 0));
+    }
+
+    private static SessionId sessionId(String digits) {
+        if (digits.length() == 2 * SessionId.BYTES) {
+            try {
+                return SessionId.of(HexFormat.of().parseHex(digits));
+            } catch (IllegalArgumentException noDigits) {
+                throw JsonObjectReader.invalid("field 'session' must be 32 hexadecimal digits");
+            }
+        }
+        throw JsonObjectReader.invalid("field 'session' must be 32 hexadecimal digits");
+    }
+
+    /** Writes everything before the result. */
+    public static void begin(ResultEncoder out, @Nullable String requestId) {
+        out.beginObject().name("success").flag(true).name("request_id").any(requestId);
+        out.name("payload");
+    }
+
+    /**
+     * Writes everything after the result. Fields of the payload that the command did not read are listed as {@code
+     * ignored}, except the ids of the sender, which SDKs add to every command.
+     */
+    public static void end(JsonResultEncoder out, JsonObjectReader payload) {
+        out.raw(TAIL);
+        List<String> ignored = payload.ignored().stream()
+                .filter(name -> !CALLER.contains(name))
+                .toList();
+        if (!ignored.isEmpty()) {
+            out.name("ignored").any(ignored);
+        }
+        out.endObject();
+    }
+
+    /** Adds how many replicas have the writes to a complete answer. */
+    public static void addReplicaAcks(JsonResultEncoder out, int count) {
+        out.truncate(out.size() - 1);
+        out.name(DurabilityRequirement.REPLICAS).number(count).endObject();
+    }
+
+    /** Adds the envelope to a large result. */
+    public static LargeValueBody enclose(LargeValueBody result, @Nullable String requestId, JsonObjectReader payload) {
+        return result.within(new LargeValueBody.Frame() {
+            @Override
+            public void before(ResultEncoder out, boolean text) {
+                begin(out, requestId);
+            }
+
+            @Override
+            public void after(ResultEncoder out, boolean text) {
+                end((JsonResultEncoder) out, payload);
+            }
+        });
+    }
+
+    /** Writes a complete answer that is an error. */
+    public static void error(ResultEncoder out, @Nullable String requestId, ErrorCode code, String detail) {
+        out.beginObject()
+                .name("success")
+                .flag(false)
+                .name("request_id")
+                .any(requestId)
+                .name("payload")
+                .nullValue()
+                .name("error")
+                .text(detail)
+                .name("code")
+                .text(code.name())
+                .endObject();
+    }
+}

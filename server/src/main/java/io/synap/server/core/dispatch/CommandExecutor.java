@@ -1,0 +1,170 @@
+package io.synap.server.core.dispatch;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.command.RetrySafety;
+import io.synap.server.core.hook.HookClient;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.LogSyncBarrier;
+import io.synap.server.core.node.ReplicaAckBarrier;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.tracing.Tracing;
+import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Executes commands on one event loop, for every transport but the Redis protocol. Confined to that loop. */
+public final class CommandExecutor {
+    private final AccessControl control;
+    private final EventExecutor timers;
+    private final ShardAccessor access;
+    private final LogSyncBarrier gate;
+    private final ReplicaAckBarrier replicas;
+    private final ReplyScheduler runner;
+    private final CommandRegistry commands;
+    private final Tracing tracing;
+    private BiPredicate<CommandSpec, CommandCall> queue = (_, _) -> false;
+    private NamespaceAuthorizer authorizer = NamespaceAuthorizer.OPEN;
+
+    /**
+     * @param timers schedules timeouts
+     * @param loop runs tasks of other threads on the loop
+     */
+    public CommandExecutor(
+            DataNode node,
+            AccessControl control,
+            CommandLimits limits,
+            CommandMetricsRecorder metrics,
+            EventExecutor timers,
+            Executor loop) {
+        this.control = control;
+        this.timers = timers;
+        access = node.newAccess();
+        access.coalesceWakeUpsOn(loop);
+        gate = new LogSyncBarrier(node, loop);
+        replicas = new ReplicaAckBarrier(node, loop);
+        runner = new ReplyScheduler(timers, loop, node, access, limits, gate, replicas);
+        commands = new CommandRegistry(metrics);
+        tracing = metrics.tracing();
+    }
+
+    /** Starts the span of a request that has arrived, if it is traced. */
+    public void trace(PendingReply reply) {
+        if (tracing.isOn()) {
+            reply.traced(tracing.begin(reply.sentTraceparent(), reply.startNanos()));
+        }
+    }
+
+    /**
+     * Executes the command of that name, in a session if one is given.
+     *
+     * @param reply belongs to the command, and is counted with it
+     * @throws SynapException what {@link #enter} throws, or UNKNOWN_COMMAND
+     */
+    public void execute(PendingReply reply, String name, @Nullable IdempotentRequest session, CommandCall call) {
+        CommandRegistry.Entry command = commands.find(name);
+        if (command == null) {
+            throw commands.unknown(name);
+        }
+        enter(reply, command.spec(), command.counter(), session);
+        if (!queue.test(command.spec(), call)) {
+            command.handler().handle(call);
+        }
+    }
+
+    /** Sets what takes the commands that belong to a transaction, and answers them. It returns false for all others. */
+    public void setTransactionQueue(BiPredicate<CommandSpec, CommandCall> transactions) {
+        queue = transactions;
+    }
+
+    /** Sets the namespace authorizer. */
+    public void setAuthorizer(HookNamespaceAuthorizer rules) {
+        authorizer = rules;
+    }
+
+    public NamespaceAuthorizer authorizer() {
+        return authorizer;
+    }
+
+    /** Null on a server without namespaces and hooks. */
+    public @Nullable HookClient hookClient() {
+        return authorizer instanceof HookNamespaceAuthorizer rules ? rules.hookClient() : null;
+    }
+
+    /** The reply whose handler is being called. */
+    public PendingReply current() {
+        return runner.running();
+    }
+
+    /** As {@link #execute(PendingReply, String, IdempotentRequest, CommandCall)}, with a handler that only a subscription has. */
+    public void execute(
+            PendingReply reply,
+            LiveSubscription.Command command,
+            @Nullable IdempotentRequest session,
+            CommandCall call) {
+        enter(reply, CommandCatalogue.get(command.name()), commands.counter(command.name()), session);
+        command.handler().handle(call);
+    }
+
+    /**
+     * Checks whether the client may execute the command here. Every command passes this method before it does anything.
+     *
+     * @throws SynapException if the client has no permission, the command cannot be part of a session, or it would have to
+     *     wait for replicas with too many others
+     */
+    public void enter(
+            PendingReply reply,
+            CommandSpec command,
+            CommandMetricsRecorder.Counter counter,
+            @Nullable IdempotentRequest session) {
+        reply.counted(command, counter);
+        if (reply.isMemoryShort() && command.returnsData()) {
+            throw new ReplyBackpressureException();
+        }
+        if (reply.hookResponses == null) {
+            control.check(command, reply);
+        } else {
+            control.checkAgain(command, reply);
+        }
+        if (reply.awaitsReplicas()) {
+            replicas.ensureCapacity();
+        }
+        if (session != null) {
+            if (command.retry() != RetrySafety.IN_SESSION) {
+                throw new SynapException(
+                        ErrorCode.NOT_SUPPORTED,
+                        "'" + command.name() + "' cannot be part of a session; send it without a number");
+            }
+            runner.within(reply, session);
+        }
+    }
+
+    public AccessControl control() {
+        return control;
+    }
+
+    public EventExecutor timers() {
+        return timers;
+    }
+
+    public ShardAccessor access() {
+        return access;
+    }
+
+    public LogSyncBarrier gate() {
+        return gate;
+    }
+
+    public ReplyScheduler runner() {
+        return runner;
+    }
+
+    public CommandRegistry commands() {
+        return commands;
+    }
+}

@@ -1,0 +1,73 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.SpellingSuggester;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandSpec;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The commands of one event loop, by name. Confined to it. */
+public final class CommandRegistry {
+    private static final int SHOWN_CHARS_MAX = 64;
+
+    /** A command with its handler and its counter. */
+    public record Entry(CommandSpec spec, CommandHandler handler, CommandMetricsRecorder.Counter counter) {}
+
+    private final Map<String, Entry> entries = new HashMap<>();
+    private final CommandMetricsRecorder metrics;
+
+    public CommandRegistry(CommandMetricsRecorder metrics) {
+        this.metrics = metrics;
+    }
+
+    public CommandRegistry add(String name, CommandHandler handler) {
+        CommandSpec spec = CommandCatalogue.get(name);
+        Entry entry = new Entry(spec, handler, metrics.command(spec));
+        if (entries.put(name, entry) != null) {
+            throw new IllegalArgumentException("twice: " + name);
+        }
+        return this;
+    }
+
+    /** The handler of a command that is registered. */
+    public CommandHandler handler(String name) {
+        Entry entry = entries.get(name);
+        if (entry == null) {
+            throw new IllegalArgumentException("no such command: " + name);
+        }
+        return entry.handler();
+    }
+
+    /** The counter of a command, for work that it does outside of a call. */
+    public CommandMetricsRecorder.Counter counter(String name) {
+        Entry entry = entries.get(name);
+        return entry == null ? metrics.command(CommandCatalogue.get(name)) : entry.counter();
+    }
+
+    public Set<String> names() {
+        return new TreeSet<>(entries.keySet());
+    }
+
+    /** The command of that name; null if it does not exist. */
+    public @Nullable Entry find(String name) {
+        return entries.get(name);
+    }
+
+    /** The error for a name that does not exist, with the nearest names. */
+    public SynapException unknown(String name) {
+        String shown = name.length() <= SHOWN_CHARS_MAX ? name : name.substring(0, SHOWN_CHARS_MAX) + "…";
+        List<String> nearest = SpellingSuggester.to(shown, entries.keySet());
+        return new SynapException(
+                ErrorCode.UNKNOWN_COMMAND,
+                "unknown command '" + shown + "'"
+                        + (nearest.isEmpty()
+                                ? "; command.list has all"
+                                : "; nearest are " + String.join(", ", nearest)));
+    }
+}

@@ -1,0 +1,168 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.core.value.BufferedResultEncoder;
+import io.synap.server.core.value.LargeValueBody;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A command of a client whose connection stays open, together with its reply: it can open a subscription, and its result
+ * may come later. Confined to its event loop.
+ */
+public abstract class ConnectionCommandCall extends PendingReply implements CommandCall {
+    private @Nullable LargeValueBody large;
+    private @Nullable ConnectionEventSink subscription;
+    private @Nullable Runnable onDisconnect;
+    private @Nullable String subscriptionName;
+    private boolean deferred;
+
+    /** What a command subscribes to, for the counters: the first part of its name. */
+    public static String kindOf(String command) {
+        int dot = command.indexOf('.');
+        return dot < 0 ? command : command.substring(0, dot);
+    }
+
+    protected abstract CommandExecutor commandLoop();
+
+    /** The result comes later. Other calls run before. */
+    protected abstract void deferring();
+
+    /** Writes what follows the result. */
+    protected void endResult() {}
+
+    @Override
+    public abstract BufferedResultEncoder out();
+
+    @Override
+    public final void absent(String message) {
+        missed();
+        out().nullValue();
+    }
+
+    @Override
+    public final NamespaceAuthorizer authorizer() {
+        return commandLoop().authorizer();
+    }
+
+    @Override
+    public final boolean isLive() {
+        return true;
+    }
+
+    @Override
+    public final void stream(LargeValueBody body) {
+        large = body;
+    }
+
+    protected final @Nullable LargeValueBody large() {
+        return large;
+    }
+
+    protected final void closeLarge() {
+        LargeValueBody body = large;
+        large = null;
+        if (body != null) {
+            body.close();
+        }
+    }
+
+    @Override
+    public final void defer(IncrementalReply slice) {
+        markDeferred();
+        commandLoop().runner().defer(this, slice.then(this::endResult));
+    }
+
+    @Override
+    public final void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
+        markDeferred();
+        commandLoop().runner().poll(this, kind, names, waitMillis - waitedMillis(), poll.then(this::endResult));
+    }
+
+    @Override
+    public final <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
+        markDeferred();
+        commandLoop().runner().await(this, stage, reply.andThen(value -> endResult()));
+    }
+
+    /** Ends the span of the command, if it is traced. */
+    protected final void endSpan() {
+        RequestSpan own = span();
+        if (own != null) {
+            own.command(commandName());
+            own.end();
+        }
+    }
+
+    @Override
+    protected final void detach() {
+        if (!deferred) {
+            markDeferred();
+        }
+    }
+
+    private void markDeferred() {
+        deferred = true;
+        deferring();
+    }
+
+    @Override
+    protected boolean isDeferred() {
+        return deferred;
+    }
+
+    /** How long the request has waited elsewhere before this call began. */
+    protected long waitedMillis() {
+        return 0;
+    }
+
+    /** The name of the subscription that the command opens; null if it opens none, or if the name is not known yet. */
+    public final @Nullable String subscriptionName() {
+        return subscriptionName;
+    }
+
+    /** Sets the name for a subscription that the client has not named. */
+    public final void subscriptionName(@Nullable String name) {
+        subscriptionName = name;
+    }
+
+    /** The command has opened this subscription. Its events follow the reply. */
+    final void subscribed(ConnectionEventSink outlet) {
+        subscription = outlet;
+    }
+
+    /** Starts the subscription that the command has opened, if any. The reply must be written. */
+    protected final void startSubscription() {
+        ConnectionEventSink outlet = subscription;
+        subscription = null;
+        if (outlet != null) {
+            outlet.begin();
+        }
+    }
+
+    /** Removes the subscription that the command has opened, if any: the command has failed. */
+    protected final void withdrawSubscription() {
+        ConnectionEventSink outlet = subscription;
+        subscription = null;
+        if (outlet != null) {
+            outlet.withdraw();
+        }
+    }
+
+    @Override
+    public final void onDisconnect(Runnable action) {
+        onDisconnect = action;
+    }
+
+    /** The client has left. */
+    public final void clientDisconnected() {
+        Runnable action = onDisconnect;
+        onDisconnect = null;
+        if (action != null) {
+            action.run();
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Cursor pagination: the argument {@code limit}, and the result {@code {data: […], metadata: {limit, cursor}}}.
+ * Stateless.
+ */
+public final class ListPagination {
+    private static final int LIMIT_DEFAULT = 100;
+
+    private ListPagination() {}
+
+    /**
+     * The number of elements that the client asks for, at most {@link CommandLimits#listMax}.
+     *
+     * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if it is less than 1
+     */
+    public static int limit(RequestParameters arguments, CommandLimits limits) {
+        return limit(arguments, LIMIT_DEFAULT, limits);
+    }
+
+    public static int limit(RequestParameters arguments, int defaultLimit, CommandLimits limits) {
+        long limit = arguments.integer("limit", defaultLimit);
+        if (limit < 1) {
+            throw JsonObjectReader.invalid("limit must be at least 1");
+        }
+        return (int) Math.min(limit, limits.listMax());
+    }
+
+    /** Opens the result; elements follow, then {@link #end}. */
+    public static ResultEncoder begin(CommandCall call) {
+        return call.out().beginObject().name("data").beginArray();
+    }
+
+    /** @param cursor null after the last page */
+    public static void end(ResultEncoder out, int limit, @Nullable String cursor) {
+        metadata(out, limit).name("cursor").any(cursor).endObject().endObject();
+    }
+
+    /** Ends the elements and opens {@code metadata}, for lists with more members there. */
+    public static ResultEncoder metadata(ResultEncoder out, int limit) {
+        return out.endArray().name("metadata").beginObject().name("limit").number(limit);
+    }
+}

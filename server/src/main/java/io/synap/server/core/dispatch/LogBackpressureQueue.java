@@ -1,0 +1,66 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.server.core.node.ShardAccessor;
+import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Backpressure: replies that wait for log capacity. Confined to one event loop. Their connections are not read in the
+ * meantime, which bounds their number.
+ */
+final class LogBackpressureQueue {
+    private final ShardAccessor access;
+    private final Executor loop;
+    private final long waitNanosMax;
+    private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
+    private boolean armed;
+
+    private record Waiter(PendingReply reply, Consumer<PendingReply> resume) {}
+
+    LogBackpressureQueue(ShardAccessor access, Executor loop, CommandLimits limits) {
+        this.access = access;
+        this.loop = loop;
+        this.waitNanosMax = limits.logCapacityTimeoutMillis() * 1_000_000;
+    }
+
+    /** Lets a reply wait, and then resumes it; false if it has waited too long. */
+    boolean add(PendingReply reply, Consumer<PendingReply> resume) {
+        long now = System.nanoTime();
+        if (reply.capacityDeadlineNanos == 0) {
+            reply.capacityDeadlineNanos = now + waitNanosMax;
+        } else if (now - reply.capacityDeadlineNanos > 0) {
+            return false;
+        }
+        waiting.add(new Waiter(reply, resume));
+        reply.awaitsLogCapacity(true);
+        if (!armed) {
+            armed = true;
+            access.whenLogSpace(() -> loop.execute(this::drain));
+        }
+        return true;
+    }
+
+    private void drain() {
+        armed = false;
+        // Each is tried once. Those that still find no space are added again, in the same order.
+        for (int left = waiting.size(); left > 0; left--) {
+            Waiter next = waiting.remove();
+            next.reply().awaitsLogCapacity(false);
+            next.resume().accept(next.reply());
+        }
+    }
+
+    /** Removes the first reply that has waited too long; null if there is none. */
+    @Nullable
+    PendingReply overdue(long now) {
+        Waiter head = waiting.peek();
+        if (head == null || now - head.reply().capacityDeadlineNanos <= 0) {
+            return null;
+        }
+        waiting.remove();
+        head.reply().awaitsLogCapacity(false);
+        return head.reply();
+    }
+}

@@ -1,0 +1,334 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.analysis.trace.Traceparent;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.CommandFamily;
+import io.synap.server.core.command.CommandFlag;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.command.RetrySafety;
+import io.synap.server.core.hook.HookSession;
+import io.synap.server.core.logging.LoggedRequest;
+import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.quota.RateLimitClass;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A reply in progress, on any transport. {@link ReplyScheduler} controls it from its handler until it is sent. Confined to
+ * its event loop.
+ */
+public abstract class PendingReply implements AccessControl.Client, LoggedRequest {
+    /** The label of requests for which there is no command or route. */
+    public static final String UNKNOWN = "(none)";
+
+    /** The size above which a reply usually does not fit into the buffer of the operating system. */
+    public static final int LONG_BYTES = 256 * 1024;
+
+    /** When a request that waits for log capacity or for memory fails; 0 if it has not waited. */
+    long capacityDeadlineNanos;
+    /** The request of a session that it answers; null if it belongs to no session. */
+    @Nullable
+    IdempotentRequest session;
+    /** The log position on which the parts written so far depend. */
+    long awaited;
+
+    long retrySeconds;
+
+    /** The hook responses for the command; null if no hook was called. */
+    @Nullable
+    CompletableFuture<List<JsonObjectReader>> hookResponses;
+
+    /** Null if no other request can end a wait of this one. */
+    @Nullable
+    Supplier<CompletableFuture<Void>> earlyEnds;
+
+    /** It ends with the reply. */
+    private @Nullable HookSession hookSession;
+
+    /** The command that it answers; null until it is known. */
+    private @Nullable CommandSpec command;
+
+    private CommandMetricsRecorder.@Nullable Counter counter;
+    private byte @Nullable [] subject;
+    /** Null if the request is not traced. */
+    private @Nullable RequestSpan span;
+
+    private boolean missed;
+    private boolean failed;
+
+    private final long startNanos = System.nanoTime();
+
+    /** Counts it as that command from now on. */
+    public final void counted(CommandSpec answered, CommandMetricsRecorder.Counter commandCounter) {
+        command = answered;
+        counter = commandCounter;
+    }
+
+    /**
+     * Lets another request end a wait for a message, as if its time were over.
+     *
+     * @param ends called at the start of each wait. The wait ends when the result completes, and completes it when it ends otherwise
+     */
+    public final void endsWaitsAt(Supplier<CompletableFuture<Void>> ends) {
+        earlyEnds = ends;
+    }
+
+    public final @Nullable IdempotentRequest session() {
+        return session;
+    }
+
+    /** The client as hooks describe it; null if none has needed that. */
+    public @Nullable HookSession hookSession() {
+        return hookSession;
+    }
+
+    /** Sets a hook session that ends with this reply; null leaves the present one open. */
+    public final void hookSession(@Nullable HookSession own) {
+        hookSession = own;
+    }
+
+    /** Whether the client's connection is subscribed to the room or channel with this name. */
+    protected boolean follows(PermissionDomain domain, byte[] name) {
+        return false;
+    }
+
+    /** The trace context that the client has sent, not checked; null for none. */
+    protected @Nullable String sentTraceparent() {
+        return null;
+    }
+
+    /** The trace context for the messages and events that the command publishes; null for none. */
+    public final @Nullable String traceparent() {
+        RequestSpan own = span;
+        return own == null ? Tracing.checked(sentTraceparent()) : own.traceparent();
+    }
+
+    final void traced(@Nullable RequestSpan started) {
+        span = started;
+    }
+
+    @Override
+    public final @Nullable RequestSpan span() {
+        return span;
+    }
+
+    /** Does not count it: another reply is counted for the command. */
+    protected final void uncounted() {
+        counter = null;
+    }
+
+    /** Whether the command is known to change something. */
+    final boolean writes() {
+        CommandSpec known = command;
+        return known != null && known.writes();
+    }
+
+    final boolean isOnSortedSets() {
+        CommandSpec known = command;
+        return known != null && known.family() == CommandFamily.SORTED_SET;
+    }
+
+    /** Whether it asks how this server is. Such a reply shows no data, and is needed most when the log is stuck. */
+    final boolean isProbe() {
+        String name = commandName();
+        return name.equals("server.health") || name.equals("server.metrics");
+    }
+
+    /** Whether the command is known to wait for messages, events or long work. */
+    public final boolean waits() {
+        CommandSpec known = command;
+        return known != null && known.waits();
+    }
+
+    /** How it counts in the client's quota, as far as its command is known. */
+    public final RateLimitClass requestClass() {
+        CommandSpec known = command;
+        return known == null ? RateLimitClass.GENERAL : known.requestClass();
+    }
+
+    /** The start of the request, as {@link System#nanoTime}. */
+    public final long startNanos() {
+        return startNanos;
+    }
+
+    /** The command that it answers; empty until it is known. */
+    public final String commandName() {
+        CommandSpec known = command;
+        return known == null ? "" : known.name();
+    }
+
+    @Override
+    public abstract ClientIdentity identity();
+
+    /** The names that the client may use in the command, which must be known. */
+    public final ResourceAccessFilter allowed() {
+        CommandSpec known = command;
+        if (known == null) {
+            throw new IllegalStateException("no command");
+        }
+        return ResourceAccessFilter.of(known, identity().rights());
+    }
+
+    /** Tells the metrics the name of the queue, room, topic or group that the command uses. */
+    public final void setMetricSubject(NativeByteString name) {
+        subject = name.toArray();
+    }
+
+    /** Counts the command as one that found no key, or nothing to receive. */
+    public final void missed() {
+        missed = true;
+    }
+
+    protected final void failed(ErrorCode code) {
+        failed = true;
+        if (span != null) {
+            span.failed(code);
+        }
+    }
+
+    public final boolean hasFailed() {
+        return failed;
+    }
+
+    /** Resets the result that is counted, because the handler starts again. */
+    protected final void resetStatus() {
+        missed = false;
+        failed = false;
+    }
+
+    /** Counts the command after its end. */
+    public final void count(long nanos) {
+        if (hookSession != null) {
+            hookSession.end();
+        }
+        CommandMetricsRecorder.Counter own = counter;
+        if (own != null) {
+            CommandMetricsRecorder.Status good =
+                    missed ? CommandMetricsRecorder.Status.MISS : CommandMetricsRecorder.Status.OK;
+            own.done(failed ? CommandMetricsRecorder.Status.ERROR : good, nanos, subject, span);
+        }
+    }
+
+    /** Whether the client has chosen the request ID. */
+    protected boolean hasClientId() {
+        return !requestId().isEmpty();
+    }
+
+    /** The client's ID of the request, otherwise the ID of its trace, otherwise the server's ID. */
+    @Override
+    public final String correlationId() {
+        String trace = hasClientId() ? "" : Traceparent.of(sentTraceparent()).traceId();
+        return trace.isEmpty() ? requestId() : trace;
+    }
+
+    /** The request in log lines, without names that clients have chosen. */
+    protected String label() {
+        return command == null ? UNKNOWN : command.name();
+    }
+
+    protected abstract ResultEncoder out();
+
+    /** Discards what was written, because the handler starts again. */
+    protected abstract void reset();
+
+    /** Calls the handler. */
+    protected abstract void handle();
+
+    /** Whether the handler has deferred the reply. */
+    protected abstract boolean isDeferred();
+
+    /** What must be certain about its writes before it is sent, beyond the server's fsync policy. */
+    protected DurabilityRequirement durability() {
+        return DurabilityRequirement.DEFAULT;
+    }
+
+    /**
+     * Whether it waits for replicas. Only successful writes do, and no deliveries: if they became an error, their messages
+     * would be lost to the client.
+     */
+    final boolean awaitsReplicas() {
+        CommandSpec known = command;
+        return durability().replicas() > 0 && !failed && known != null && known.writes() && !known.waits();
+    }
+
+    /** Keeps what was written, because other replies run before this one is sent. */
+    protected abstract void detach();
+
+    /** Adds how many replicas have its writes. */
+    protected void addReplicaAcks(int count) {}
+
+    /** The reply starts or stops to wait for log capacity. */
+    protected void awaitsLogCapacity(boolean waits) {}
+
+    /** The reply starts or stops to wait for a hook. Later commands of its connection must wait too. */
+    protected void awaitsHook(boolean waits) {}
+
+    /**
+     * Forwards the request to the group that serves a shard. Nothing was changed, and what was written is discarded.
+     *
+     * @return false if the transport cannot, so that the reply becomes an error
+     */
+    protected boolean forward(int shard) {
+        return false;
+    }
+
+    /** Turns the reply into an error. */
+    protected abstract void fail(ErrorCode code, String detail);
+
+    /** How long the client must wait after the error; 0 if that is not known. */
+    public final long retrySeconds() {
+        return retrySeconds;
+    }
+
+    /** The unread replies of its transport; null if that has no sockets. */
+    protected @Nullable ConnectionBufferBudget unread() {
+        return null;
+    }
+
+    final boolean isMemoryShort() {
+        ConnectionBufferBudget budget = unread();
+        return budget != null && budget.isNearlyFull();
+    }
+
+    /** Whether its reply is long, and can be dropped because it delivers nothing. Commands without a login deliver nothing. */
+    final boolean isLongRead() {
+        CommandSpec known = command;
+        return out().size() > LONG_BYTES && known != null && (!known.writes() || known.has(CommandFlag.NO_AUTH));
+    }
+
+    final boolean isRepeatable() {
+        CommandSpec known = command;
+        return known != null && known.retry() == RetrySafety.FREELY;
+    }
+
+    /** Whether the client is disconnected. */
+    protected abstract boolean isGone();
+
+    /**
+     * Registers a callback for when the client disconnects. From then on a client that only ends its side counts as
+     * disconnected.
+     */
+    protected abstract void onDisconnect(Runnable action);
+
+    /**
+     * Sends what was written.
+     *
+     * @param position the log position that must be synced first; 0 for immediately
+     */
+    protected abstract void send(long position);
+
+    /** Discards the reply, because the client is disconnected. */
+    protected abstract void abandon();
+}

@@ -1,0 +1,54 @@
+package io.synap.server.core.dispatch;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.security.ConnectionAuthState;
+import org.jspecify.annotations.Nullable;
+
+/** A client's connection, as its subscriptions use it. Confined to its event loop. */
+public interface SubscriberConnection {
+    EventExecutor executor();
+
+    /** Whether the connection is closed or closing. Nothing is sent then. */
+    boolean isClosing();
+
+    /** The client at its other end. */
+    ConnectionAuthState client();
+
+    SubscriptionRegistry subscriptions();
+
+    /** Whether it has any subscription, also one that its path has opened. */
+    boolean hasSubscriptions();
+
+    int subscriptionsMax();
+
+    SubscriptionMetrics metrics();
+
+    /**
+     * The bytes before each event of a subscription; created once for each.
+     *
+     * @param name null if the connection exists for this subscription only
+     */
+    byte[] eventHead(@Nullable String name);
+
+    /** How many events may be sent now, without regard to credit. */
+    int eventCapacity();
+
+    /** Resumes the sink when there is space for events again. */
+    void resumeWhenWritable(ConnectionEventSink outlet);
+
+    /** As {@link #resumeWhenWritable}, for a sink that has received credit. */
+    void resumeLater(ConnectionEventSink outlet);
+
+    /** Sends an event; it is encoded immediately. */
+    void event(ConnectionEventSink outlet, SubscriptionEvent event);
+
+    /** Sends the events when that log position is synced; 0 for immediately. */
+    void flush(long position);
+
+    /** The subscription for which the connection exists has ended. */
+    void ended(SynapException reason);
+
+    /** A subscription has ended, so that its name is free. */
+    default void released(String name) {}
+}

@@ -1,0 +1,36 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.server.core.value.JsonObjectReader;
+
+/** Handlers for the subscription commands of a connection. Stateless. */
+public final class SubscriptionHandlers {
+    public void register(CommandRegistry registry) {
+        registry.add("subscription.close", UnsubscribeHandlers::close)
+                .add("subscription.credit", SubscriptionHandlers::credit)
+                .add("subscription.list", SubscriptionHandlers::list);
+    }
+
+    private static void credit(CommandCall call) {
+        String name = call.payload().text("subscription");
+        long more = call.payload().integer("credit");
+        if (more < 0 || more > Integer.MAX_VALUE) {
+            throw JsonObjectReader.invalid("'credit' must be from 0 to " + Integer.MAX_VALUE);
+        }
+        long now = session(call).credit(name, more);
+        call.out()
+                .beginObject()
+                .name("subscription")
+                .text(name)
+                .name("credit")
+                .number(now)
+                .endObject();
+    }
+
+    private static void list(CommandCall call) {
+        session(call).list(call);
+    }
+
+    private static SubscriptionRegistry session(CommandCall call) {
+        return (SubscriptionRegistry) call.live();
+    }
+}

@@ -1,0 +1,188 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The subscriptions of one connection. Confined to its event loop. */
+public final class SubscriptionRegistry implements SubscriberSession {
+    private static final int NAME_CHARS_MAX = 128;
+    private static final int LISTED_PER_TURN = 256;
+
+    private final SubscriberConnection connection;
+    private final Map<String, ConnectionEventSink> sinks = new LinkedHashMap<>();
+    private int named;
+
+    public SubscriptionRegistry(SubscriberConnection connection) {
+        this.connection = connection;
+    }
+
+    public int size() {
+        return sinks.size();
+    }
+
+    @Override
+    public ConnectionAuthState client() {
+        return connection.client();
+    }
+
+    @Override
+    public boolean hasSubscriptions() {
+        return connection.hasSubscriptions();
+    }
+
+    @Override
+    public void subscribe(CommandCall call, SubscriptionSource source) {
+        if (!(call instanceof ConnectionCommandCall request)) {
+            throw new IllegalArgumentException("not a call of this connection");
+        }
+        String name = name(call.arguments(), request.subscriptionName());
+        HeapLimit.check();
+        request.subscriptionName(name);
+        ConnectionEventSink outlet = new ConnectionEventSink(
+                connection, name, ConnectionCommandCall.kindOf(request.commandName()), credit(call.arguments()));
+        LiveSubscription subscription = source.open(call, outlet);
+        outlet.opened(subscription);
+        sinks.put(name, outlet);
+        request.subscribed(outlet);
+        ResultEncoder out = call.out();
+        out.beginObject().name("subscription").text(name);
+        subscription.describe(out);
+        out.endObject();
+    }
+
+    /** Keeps a name for a subscription that a command opens in another group, until {@link #release}. */
+    public void reserve(String name, String command, LiveSubscription placeholder) {
+        ConnectionEventSink outlet = new ConnectionEventSink(
+                connection, name, ConnectionCommandCall.kindOf(command), ConnectionEventSink.UNBOUNDED);
+        outlet.opened(placeholder);
+        sinks.put(name, outlet);
+    }
+
+    /** Ends a subscription, wherever it is; false if it does not exist. */
+    public boolean release(String name) {
+        ConnectionEventSink outlet = sinks.get(name);
+        if (outlet != null) {
+            outlet.withdraw();
+        }
+        return outlet != null;
+    }
+
+    /** @param given what an earlier attempt has chosen; null if there was none */
+    private String name(RequestParameters arguments, @Nullable String given) {
+        int max = connection.subscriptionsMax();
+        if (sinks.size() >= max) {
+            throw LimitHitCounter.WEBSOCKET_SUBSCRIPTIONS.refuses(new SynapException(
+                    ErrorCode.TOO_MANY_SUBSCRIPTIONS,
+                    "the connection has " + max + " subscriptions (websocket.subscriptions_max)"));
+        }
+        String asked = arguments.textOrNull("subscription");
+        if (asked == null && given != null) {
+            return given;
+        }
+        if (asked == null) {
+            String next;
+            do {
+                named++;
+                next = "s" + named;
+            } while (sinks.containsKey(next));
+            return next;
+        }
+        if (asked.isEmpty() || asked.length() > NAME_CHARS_MAX) {
+            throw JsonObjectReader.invalid("'subscription' must have from 1 to " + NAME_CHARS_MAX + " characters");
+        }
+        if (sinks.containsKey(asked)) {
+            throw new SynapException(ErrorCode.ALREADY_SUBSCRIBED);
+        }
+        return asked;
+    }
+
+    /** How many events may be sent; negative for no limit. */
+    public static long credit(RequestParameters arguments) {
+        if (!arguments.has("credit")) {
+            return ConnectionEventSink.UNBOUNDED;
+        }
+        long credit = arguments.integer("credit");
+        if (credit < 0 || credit > Integer.MAX_VALUE) {
+            throw JsonObjectReader.invalid("'credit' must be from 0 to " + Integer.MAX_VALUE);
+        }
+        return credit;
+    }
+
+    @Override
+    public @Nullable LiveSubscription find(String name) {
+        LiveSubscription found = peek(name);
+        if (found != null) {
+            found.ensureHere();
+        }
+        return found;
+    }
+
+    /** As {@link #find}, also for the placeholder of a subscription in another group. */
+    public @Nullable LiveSubscription peek(String name) {
+        ConnectionEventSink outlet = sinks.get(name);
+        return outlet == null ? null : outlet.subscription();
+    }
+
+    @Override
+    public boolean unsubscribe(String name) {
+        return find(name) != null && release(name);
+    }
+
+    /** See {@link LiveSubscription#follows}. */
+    public boolean follow(PermissionDomain domain, byte[] name) {
+        return sinks.values().stream()
+                .map(ConnectionEventSink::subscription)
+                .anyMatch(each -> each != null && each.follows(domain, name));
+    }
+
+    /** A subscription has ended. */
+    void ended(String name) {
+        sinks.remove(name);
+        connection.released(name);
+    }
+
+    /** Adds credit; returns the total, or -1 if there is no limit. */
+    public long credit(String name, long more) {
+        ConnectionEventSink outlet = sinks.get(name);
+        if (outlet == null || find(name) == null) {
+            throw new SynapException(ErrorCode.SUBSCRIPTION_NOT_FOUND);
+        }
+        return outlet.credit(more);
+    }
+
+    /** Lists all subscriptions, a few hundred in each turn of the event loop. */
+    void list(CommandCall call) {
+        Iterator<ConnectionEventSink> all = new ArrayList<>(sinks.values()).iterator();
+        call.out().beginObject().name("subscriptions").beginArray();
+        call.defer(out -> {
+            for (int i = 0; i < LISTED_PER_TURN && all.hasNext(); i++) {
+                all.next().describe(out);
+            }
+            if (all.hasNext()) {
+                return false;
+            }
+            out.endArray().endObject();
+            return true;
+        });
+    }
+
+    /** The connection is closed. */
+    public void close() {
+        List<ConnectionEventSink> all = new ArrayList<>(sinks.values());
+        sinks.clear();
+        all.forEach(ConnectionEventSink::close);
+    }
+}

@@ -1,0 +1,20 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.value.RequestParameters;
+
+/** A source of events that clients can subscribe to. Confined to its event loop. */
+public interface SubscriptionSource {
+    /**
+     * Prepares a subscription from the arguments of the call. The argument {@code cursor} is that of the last event
+     * that the client has received. No event may be sent before {@link LiveSubscription#resume}.
+     *
+     * @throws SynapException if the request is invalid, or the source does not exist
+     */
+    LiveSubscription open(CommandCall call, SubscriptionSink sink);
+
+    /** The shards that a subscription with these arguments needs, if no name in its path tells them; bit i is shard i. */
+    default long shards(RequestParameters arguments) {
+        return 0;
+    }
+}

@@ -1,0 +1,34 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+
+/** Handles unsubscribe commands. Stateless. */
+public final class UnsubscribeHandlers {
+    private UnsubscribeHandlers() {}
+
+    /** Ends the subscription that the call names, and answers {@code {subscription, closed}}. */
+    public static void close(CommandCall call) {
+        String name = call.payload().text("subscription");
+        end(call.live(), name);
+        call.out()
+                .beginObject()
+                .name("subscription")
+                .text(name)
+                .name("closed")
+                .flag(true)
+                .endObject();
+    }
+
+    /** As {@link #close}, but answers {@code {success}}. */
+    public static void leave(CommandCall call) {
+        end(call.live(), call.payload().text("subscription"));
+        call.out().beginObject().name("success").flag(true).endObject();
+    }
+
+    private static void end(SubscriberSession session, String name) {
+        if (!session.unsubscribe(name)) {
+            throw new SynapException(ErrorCode.SUBSCRIPTION_NOT_FOUND);
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package io.synap.server.core.hook;
+
+import io.synap.server.core.security.NamespaceResolver;
+import io.synap.server.core.security.PermissionGrant;
+import java.util.List;
+
+/**
+ * What the section {@code realtime} of the configuration says. Immutable.
+ *
+ * @param url empty if there are no hooks
+ * @param auditRoom stays hidden from the users that the backend names
+ */
+public record HookSettings(
+        NamespaceResolver namespaces,
+        String url,
+        String secret,
+        boolean onConnect,
+        boolean onDisconnect,
+        List<String> headers,
+        List<String> cookies,
+        List<PermissionGrant> grants,
+        String auditRoom,
+        int timeoutMillis,
+        int connectionsMax,
+        int answerBytesMax) {
+    @Override
+    public String toString() {
+        return "hooks at " + url;
+    }
+}

@@ -1,0 +1,68 @@
+package io.synap.server.core.logging;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+
+/** Sends batches of JSON lines by POST. Confined to one thread. */
+final class HttpLogSender implements LogLineSender {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** Wrong credentials can be replaced, and the other problems are temporary. */
+    private static final Set<Integer> RETRIED = Set.of(401, 403, 408, 429);
+
+    private final HttpClient client = HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(TIMEOUT)
+            .build();
+    private final JsonLineEncoder encoder = new JsonLineEncoder();
+    private final URI address;
+    /** The address in messages: its query may contain a secret. */
+    private final String collector;
+
+    private final CollectorAuthHeader authorization;
+
+    HttpLogSender(URI address, CollectorAuthHeader authorization) {
+        this.address = address;
+        this.collector = address.getScheme() + "://" + address.getAuthority() + address.getPath();
+        this.authorization = authorization;
+    }
+
+    @Override
+    public void send(List<ILoggingEvent> lines) throws IOException, InterruptedException {
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        for (ILoggingEvent line : lines) {
+            body.write(encoder.encode(line));
+        }
+        HttpRequest.Builder request = HttpRequest.newBuilder(address)
+                .timeout(TIMEOUT)
+                .header("Content-Type", "application/x-ndjson")
+                .POST(BodyPublishers.ofByteArray(body.toByteArray()));
+        authorization.read().forEach(request::header);
+        int status;
+        try {
+            status = client.send(request.build(), BodyHandlers.discarding()).statusCode();
+        } catch (IOException failed) {
+            throw new IOException(collector + ": " + LogLineSender.reason(failed), failed);
+        }
+        if (status >= 500 || RETRIED.contains(status)) {
+            throw new IOException(collector + " has answered with status " + status);
+        }
+        if (status >= 300) {
+            throw new RefusedException(collector + " refuses them with status " + status);
+        }
+    }
+
+    @Override
+    public void close() {
+        client.shutdownNow();
+    }
+}

@@ -1,0 +1,26 @@
+package io.synap.server.core.logging;
+
+import java.util.concurrent.atomic.LongAdder;
+
+/** Counts the lines of the log. Thread-safe. */
+public final class LogLineCounters {
+    private final LongAdder written = new LongAdder();
+    private final LongAdder dropped = new LongAdder();
+
+    LogLineCounters() {}
+
+    void add(int writtenLines, int droppedLines) {
+        written.add(writtenLines);
+        dropped.add(droppedLines);
+    }
+
+    /** How many lines the output has accepted. */
+    public long written() {
+        return written.sum();
+    }
+
+    /** How many lines are lost, because the queue was full or a collector has refused them. */
+    public long dropped() {
+        return dropped.sum();
+    }
+}

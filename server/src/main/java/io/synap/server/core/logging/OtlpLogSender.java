@@ -1,0 +1,157 @@
+package io.synap.server.core.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.IThrowableProxy;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import io.opentelemetry.api.logs.LogRecordBuilder;
+import io.opentelemetry.api.logs.Severity;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanContext;
+import io.opentelemetry.api.trace.TraceFlags;
+import io.opentelemetry.api.trace.TraceState;
+import io.opentelemetry.context.Context;
+import io.opentelemetry.exporter.otlp.http.logs.OtlpHttpLogRecordExporter;
+import io.opentelemetry.sdk.OpenTelemetrySdk;
+import io.opentelemetry.sdk.autoconfigure.spi.ConfigurationException;
+import io.opentelemetry.sdk.common.CompletableResultCode;
+import io.opentelemetry.sdk.logs.LogRecordProcessor;
+import io.opentelemetry.sdk.logs.data.LogRecordData;
+import io.opentelemetry.sdk.logs.export.LogRecordExporter;
+import io.synap.server.core.tracing.OtelSettings;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Sends lines as log records of OpenTelemetry. Confined to one thread.
+ *
+ * <p>The library converts and sends the records, but does not queue them: {@link AsyncLogAppender} counts what it drops.
+ */
+final class OtlpLogSender implements LogLineSender {
+    private static final long SEND_SECONDS_MAX = 60;
+
+    private final List<LogRecordData> records = new ArrayList<>();
+    private final CollectorAuthHeader authorization;
+    private final OpenTelemetrySdk sdk;
+    /** The threads of the library read them. */
+    private volatile Map<String, String> headers = Map.of();
+
+    private LogRecordExporter exporter = LogRecordExporter.noop();
+    private LogRecordProcessor queue = LogRecordProcessor.composite();
+
+    /** @throws IOException if the variables of OpenTelemetry are wrong */
+    OtlpLogSender(
+            Optional<String> url, CollectorAuthHeader authorization, Map<String, String> environment, String version)
+            throws IOException {
+        this.authorization = authorization;
+        Map<String, String> fixed = new HashMap<>(Map.of("otel.logs.exporter", "otlp", "otel.sdk.disabled", "false"));
+        url.ifPresent(address -> fixed.put("otel.exporter.otlp.logs.endpoint", address));
+        try {
+            sdk = OtelSettings.builder("logs", environment, fixed, version)
+                    .addLogRecordExporterCustomizer((created, _) -> {
+                        exporter = authorized(created);
+                        return exporter;
+                    })
+                    .addLogRecordProcessorCustomizer((created, _) -> {
+                        queue = created;
+                        return (_, written) -> records.add(written.toLogRecordData());
+                    })
+                    .build()
+                    .getOpenTelemetrySdk();
+        } catch (ConfigurationException wrong) {
+            throw OtelSettings.explain("logs", wrong);
+        }
+    }
+
+    private LogRecordExporter authorized(LogRecordExporter created) {
+        if (authorization.file().isEmpty() || !(created instanceof OtlpHttpLogRecordExporter otlp)) {
+            return created;
+        }
+        return otlp.toBuilder().setHeaders(() -> headers).build();
+    }
+
+    @Override
+    public void send(List<ILoggingEvent> lines) throws IOException {
+        headers = authorization.read();
+        records.clear();
+        lines.forEach(this::convert);
+        CompletableResultCode result = exporter.export(records).join(SEND_SECONDS_MAX, TimeUnit.SECONDS);
+        if (result.isSuccess()) {
+            return;
+        }
+        if (!result.isDone()) {
+            throw new IOException("the collector does not answer");
+        }
+        Throwable cause = OtelSettings.connectionFailure(result);
+        if (cause == null) {
+            throw new RefusedException("the collector refuses them");
+        }
+        throw new IOException(LogLineSender.reason(cause), cause);
+    }
+
+    private void convert(ILoggingEvent line) {
+        SortedMap<String, Object> fields = LogLineFields.of(line);
+        LogRecordBuilder written = sdk.getSdkLoggerProvider()
+                .get(line.getLoggerName())
+                .logRecordBuilder()
+                .setTimestamp(line.getInstant())
+                .setSeverity(severity(line.getLevel()))
+                .setSeverityText(line.getLevel().toString())
+                .setBody(line.getFormattedMessage())
+                .setContext(trace(fields))
+                .setAttribute("thread.name", line.getThreadName());
+        IThrowableProxy failure = line.getThrowableProxy();
+        if (failure != null) {
+            written.setAttribute("exception.type", failure.getClassName())
+                    .setAttribute("exception.message", String.valueOf(failure.getMessage()))
+                    .setAttribute("exception.stacktrace", ThrowableProxyUtil.asString(failure));
+        }
+        fields.forEach((name, value) -> {
+            switch (value) {
+                case Boolean truth -> written.setAttribute(name, truth);
+                case Integer number -> written.setAttribute(name, number);
+                case Long number -> written.setAttribute(name, number);
+                default -> written.setAttribute(name, value.toString());
+            }
+        });
+        written.emit();
+    }
+
+    /** The trace of a line, which has its own place in a record. */
+    private static Context trace(Map<String, Object> fields) {
+        Object trace = fields.remove(LogContext.TRACE_ID);
+        Object span = fields.remove(LogContext.SPAN_ID);
+        Object flags = fields.remove(LogContext.TRACE_FLAGS);
+        if (trace == null || span == null || flags == null) {
+            return Context.root();
+        }
+        return Context.root()
+                .with(Span.wrap(SpanContext.create(
+                        trace.toString(),
+                        span.toString(),
+                        TraceFlags.fromHex(flags.toString(), 0),
+                        TraceState.getDefault())));
+    }
+
+    private static Severity severity(Level level) {
+        return switch (level.toInt()) {
+            case Level.TRACE_INT -> Severity.TRACE;
+            case Level.DEBUG_INT -> Severity.DEBUG;
+            case Level.WARN_INT -> Severity.WARN;
+            case Level.ERROR_INT -> Severity.ERROR;
+            default -> Severity.INFO;
+        };
+    }
+
+    @Override
+    public void close() {
+        // Also closes the exporter. There is nothing to wait for.
+        var _ = queue.shutdown();
+    }
+}

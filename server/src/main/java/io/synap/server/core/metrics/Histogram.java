@@ -1,0 +1,198 @@
+package io.synap.server.core.metrics;
+
+import io.synap.server.core.performance.HistogramSnapshot;
+import io.synap.server.core.tracing.RequestSpan;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A distribution of durations in nanoseconds or milliseconds, or of sizes in bytes, with fixed buckets. Any thread can
+ * read it. Any thread can write with {@link #record}, unless one thread owns it.
+ */
+public final class Histogram {
+    private static final long MICRO = 1_000;
+    private static final long SECOND = 1_000_000_000;
+
+    private static final Scale OPERATIONS = new Scale(SECOND, steps(250, SECOND, 2, 2, 2.5));
+    private static final Scale REQUESTS = new Scale(SECOND, steps(100 * MICRO, 10 * SECOND, 2, 2.5, 2));
+    private static final Scale WORK = new Scale(1_000, steps(1, 1_000_000, 2, 2.5, 2));
+    private static final Scale SIZES = new Scale(1, steps(64, 64 << 20, 4));
+
+    private final Scale scale;
+    /** Inclusive upper bounds; a further bucket has all greater values. */
+    private final long[] bounds;
+    /** A counter for each bucket, then the sum. */
+    private final CounterArray cells;
+    /** For each bucket the latest value that was traced; created with the first. Guarded by this. */
+    private @Nullable Exemplar @Nullable [] exemplars;
+
+    private Histogram(Scale scale) {
+        this.scale = scale;
+        this.bounds = scale.bounds;
+        this.cells = new CounterArray(bounds.length + 2);
+    }
+
+    /** For operations that usually take much less than a millisecond, in nanoseconds. */
+    static Histogram ofOperations() {
+        return new Histogram(OPERATIONS);
+    }
+
+    /** For requests and disk writes, in nanoseconds, with the bounds of usual service objectives. */
+    static Histogram ofRequests() {
+        return new Histogram(REQUESTS);
+    }
+
+    /** For the work of consumers, which can take days, in milliseconds. */
+    static Histogram ofWork() {
+        return new Histogram(WORK);
+    }
+
+    /** For bytes. */
+    static Histogram ofSizes() {
+        return new Histogram(SIZES);
+    }
+
+    /** Records a value in nanoseconds or bytes. Thread-safe. */
+    public void record(long value) {
+        cells.addShared(bucketOf(value), 1);
+        cells.addShared(bounds.length + 1, value);
+    }
+
+    /** Records several values by their sum, as if all were equal. */
+    void recordOwned(long count, long sum) {
+        cells.addOwned(bucketOf(sum / count), count);
+        cells.addOwned(bounds.length + 1, sum);
+    }
+
+    /**
+     * Records several durations by their sum, as if all were equal.
+     *
+     * @param span null if they are not traced
+     */
+    void recordOwned(long count, long nanos, @Nullable RequestSpan span) {
+        recordOwned(count, nanos);
+        if (span != null) {
+            trace(nanos / count, span);
+        }
+    }
+
+    /** Keeps the trace of a duration that was recorded. Thread-safe. */
+    void trace(long nanos, RequestSpan request) {
+        keep(bucketOf(nanos), Exemplar.of(nanos, request));
+    }
+
+    private synchronized void keep(int bucket, Exemplar traced) {
+        @Nullable Exemplar[] all = exemplars;
+        if (all == null) {
+            all = new Exemplar[bucketCount()];
+            exemplars = all;
+        }
+        Exemplar known = all[bucket];
+        if (known == null || known.epochMillis() <= traced.epochMillis()) {
+            all[bucket] = traced;
+        }
+    }
+
+    /** The latest traced value in a bucket; null without one. */
+    synchronized @Nullable Exemplar exemplar(int bucket) {
+        @Nullable Exemplar[] all = exemplars;
+        return all == null ? null : all[bucket];
+    }
+
+    /** Adds the values of a histogram with the same buckets. */
+    void add(Histogram other) {
+        for (int i = 0; i < bounds.length + 2; i++) {
+            cells.addOwned(i, other.cells.get(i));
+        }
+        for (int bucket = 0; bucket < bucketCount(); bucket++) {
+            Exemplar traced = other.exemplar(bucket);
+            if (traced != null) {
+                keep(bucket, traced);
+            }
+        }
+    }
+
+    /** Returns a new histogram with the values of both. */
+    Histogram plus(Histogram other) {
+        Histogram sum = new Histogram(scale);
+        sum.add(this);
+        sum.add(other);
+        return sum;
+    }
+
+    long count() {
+        long count = 0;
+        for (int bucket = 0; bucket <= bounds.length; bucket++) {
+            count += cells.get(bucket);
+        }
+        return count;
+    }
+
+    double sum() {
+        return cells.get(bounds.length + 1) / scale.unit;
+    }
+
+    /** The number of buckets, including the last one without an upper bound. */
+    int bucketCount() {
+        return bounds.length + 1;
+    }
+
+    /** The upper bound of a bucket in exposed units, as text. */
+    String upperBound(int bucket) {
+        return scale.texts[bucket];
+    }
+
+    long count(int bucket) {
+        return cells.get(bucket);
+    }
+
+    /** Its present values, in exposed units. */
+    HistogramSnapshot distribution() {
+        long[] counts = new long[bucketCount()];
+        Arrays.setAll(counts, cells::get);
+        return new HistogramSnapshot(scale.exposed, counts, sum());
+    }
+
+    private int bucketOf(long value) {
+        // A linear search, because nearly all values are in the first buckets.
+        int bucket = 0;
+        while (bucket < bounds.length && value > bounds[bucket]) {
+            bucket++;
+        }
+        return bucket;
+    }
+
+    /** Bounds from {@code first} to {@code last}; each is the previous one times the next factor. */
+    private static long[] steps(long first, long last, double... factors) {
+        List<Long> bounds = new ArrayList<>();
+        long bound = first;
+        for (int i = 0; bound <= last; i++) {
+            bounds.add(bound);
+            bound = Math.round(bound * factors[i % factors.length]);
+        }
+        return bounds.stream().mapToLong(Long::longValue).toArray();
+    }
+
+    /** The buckets that all histograms of a kind share. */
+    private static final class Scale {
+        /** The number of recorded units in one exposed unit. */
+        private final double unit;
+
+        private final long[] bounds;
+        private final double[] exposed;
+        private final String[] texts;
+
+        Scale(double unit, long... bounds) {
+            this.unit = unit;
+            this.bounds = bounds;
+            this.exposed =
+                    Arrays.stream(bounds).mapToDouble(bound -> bound / unit).toArray();
+            this.texts = Stream.concat(
+                            Arrays.stream(bounds).mapToObj(bound -> Double.toString(bound / unit)), Stream.of("+Inf"))
+                    .toArray(String[]::new);
+        }
+    }
+}

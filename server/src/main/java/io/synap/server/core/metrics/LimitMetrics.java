@@ -1,0 +1,15 @@
+package io.synap.server.core.metrics;
+
+import io.synap.server.core.limit.LimitHitCounter;
+
+/** How often limits were reached. Stateless. */
+final class LimitMetrics implements MetricSource {
+    @Override
+    public void collect(MetricFamilies families) {
+        families.counter("limits_reached_total", "What was refused or closed because of a limit, by limit.", points -> {
+            for (LimitHitCounter limit : LimitHitCounter.values()) {
+                points.add(limit.count(), "limit", limit.label());
+            }
+        });
+    }
+}

@@ -1,0 +1,68 @@
+package io.synap.server.core.metrics;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.LoggerFactory;
+
+/** Counts the warnings and errors in the server's log, by the class that logged them. Thread-safe. */
+final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent> implements MetricSource {
+    private record Kind(String type, String severity) {}
+
+    private final Map<Kind, LongAdder> counts = new ConcurrentHashMap<>();
+
+    /** Counts from now on, if the program logs with Logback. */
+    static LoggedErrorMetrics watch() {
+        LoggedErrorMetrics problems = new LoggedErrorMetrics();
+        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+            problems.setContext(context);
+            problems.start();
+            context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(problems);
+        }
+        return problems;
+    }
+
+    @Override
+    protected void append(ILoggingEvent event) {
+        if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
+            String logger = event.getLoggerName();
+            Kind kind = new Kind(
+                    logger.substring(logger.lastIndexOf('.') + 1),
+                    event.getLevel().equals(Level.WARN) ? "warning" : "error");
+            counts.computeIfAbsent(kind, _ -> new LongAdder()).increment();
+        }
+    }
+
+    long errors() {
+        return counts.entrySet().stream()
+                .filter(each -> each.getKey().severity().equals("error"))
+                .mapToLong(each -> each.getValue().sum())
+                .sum();
+    }
+
+    /** Stops counting. */
+    void end() {
+        if (getContext() instanceof LoggerContext context) {
+            context.getLogger(Logger.ROOT_LOGGER_NAME).detachAppender(this);
+        }
+        stop();
+    }
+
+    @Override
+    public void collect(MetricFamilies families) {
+        families.counter(
+                "application_errors_total",
+                "Warnings and errors in the server's log, by the class that logged them.",
+                points -> {
+                    // So that there is a value before the first problem, and its increase is visible.
+                    points.add(0, "type", "other", "severity", "error");
+                    counts.forEach(
+                            (kind, count) -> points.add(count.sum(), "type", kind.type(), "severity", kind.severity()));
+                });
+    }
+}

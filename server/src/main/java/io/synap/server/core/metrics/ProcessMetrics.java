@@ -1,0 +1,90 @@
+package io.synap.server.core.metrics;
+
+import com.sun.management.OperatingSystemMXBean;
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.netty.util.internal.PlatformDependent;
+import io.synap.server.core.node.RequestHeapBudget;
+import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+
+/** The memory and processor time of the process. Confined to the scraping thread. */
+public final class ProcessMetrics implements MetricSource {
+    private static final Path STATUS = Path.of("/proc/self/status");
+    private static final String RESIDENT = "VmRSS:";
+
+    private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+    private final long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
+    private final CpuUsage cpu;
+
+    ProcessMetrics() {
+        long uptimeMillis = ManagementFactory.getRuntimeMXBean().getUptime();
+        long startNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(uptimeMillis);
+        this.cpu = new CpuUsage(Runtime.getRuntime().availableProcessors(), startNanos);
+    }
+
+    @Override
+    public void collect(MetricFamilies families) {
+        Runtime runtime = Runtime.getRuntime();
+        families.gauge("process_memory_bytes", "Memory of the process.", points -> {
+            points.add(residentBytes(), "type", "resident");
+            points.add(runtime.totalMemory() - runtime.freeMemory(), "type", "heap_used");
+            points.add(runtime.maxMemory(), "type", "heap_max");
+            points.add(directBytes(), "type", "direct");
+            points.add(PlatformDependent.maxDirectMemory(), "type", "direct_max");
+        });
+        families.gauge("request_memory_bytes", "Heap of requests that are not answered yet.", points -> {
+            points.add(RequestHeapBudget.OF_PROCESS.taken(), "type", "taken");
+            points.add(RequestHeapBudget.OF_PROCESS.bytesMax(), "type", "max");
+        });
+        families.counter(
+                "request_memory_refused_total",
+                "Requests refused because they were too large or the heap for requests was used up.",
+                points -> points.add(RequestHeapBudget.OF_PROCESS.refused()));
+        if (system instanceof UnixOperatingSystemMXBean files) {
+            families.gauge(
+                    "process_open_fds",
+                    "Open files and connections of the process.",
+                    points -> points.add(files.getOpenFileDescriptorCount()));
+            families.gauge(
+                    "process_max_fds",
+                    "How many files and connections the process can open.",
+                    points -> points.add(files.getMaxFileDescriptorCount()));
+        }
+        families.gauge(
+                "process_start_time_seconds",
+                "Start of the process, in seconds since 1970.",
+                points -> points.add(startMillis / 1000.0));
+        cpu.sample(System.nanoTime(), Math.max(0, system.getProcessCpuTime()));
+        families.gauge("process_cpu_usage_percent", "Processor time of the process; 100 is all processors.", points -> {
+            points.add(cpu.percent(TimeUnit.MINUTES.toNanos(1)), "period", "1m");
+            points.add(cpu.percent(TimeUnit.MINUTES.toNanos(5)), "period", "5m");
+        });
+    }
+
+    /** The resident memory according to the operating system; 0 if unknown. */
+    public static long residentBytes() {
+        try {
+            String status = Files.readString(STATUS);
+            int start = status.indexOf(RESIDENT) + RESIDENT.length();
+            int end = status.indexOf(" kB", start);
+            return end < 0
+                    ? 0
+                    : 1024 * Long.parseLong(status.substring(start, end).strip());
+        } catch (IOException e) {
+            return 0;
+        }
+    }
+
+    /** The JDK does not count buffers that Netty allocates itself, so the larger value is correct. */
+    private static long directBytes() {
+        long ofJdk = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                .filter(pool -> pool.getName().equals("direct"))
+                .mapToLong(BufferPoolMXBean::getMemoryUsed)
+                .sum();
+        return Math.max(ofJdk, PlatformDependent.usedDirectMemory());
+    }
+}

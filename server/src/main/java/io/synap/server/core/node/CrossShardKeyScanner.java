@@ -1,0 +1,115 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.stream.RoomTables;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Visits the keys of all shards for one accessor. Confined to the thread of that accessor. */
+final class CrossShardKeyScanner {
+    /** In the cursor within a shard: its keys are done, and the rest is the number of the next room. */
+    private static final long ROOMS = 1L << 43;
+
+    private static final int NUMBERS_PER_CALL_MAX = 4096;
+
+    private final DataNode node;
+    private final LogPositionTracker progress;
+    private final ShardReader reader;
+
+    CrossShardKeyScanner(DataNode node, LogPositionTracker progress, ShardReader reader) {
+        this.reader = reader;
+        this.node = node;
+        this.progress = progress;
+    }
+
+    /** See {@link ShardAccessor#scan}. The lowest bits of the cursor are the shard, the others the cursor within the shard. */
+    long scan(long cursor, int countHint, long now, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+        int index = (int) (cursor & HashSlots.SHARDS - 1);
+        Shard shard = node.shard(index);
+        long inner = 0;
+        if (shard.isServed()) {
+            reader.acquire(shard);
+            try {
+                inner = cursor >>> 6;
+                if ((inner & ROOMS) != 0) {
+                    inner = scanRooms(shard.streams().tables(), inner & ROOMS - 1, countHint, roomVisitor);
+                } else {
+                    inner = shard.scan(inner, countHint, now, visitor);
+                    inner = inner == 0 && roomCount(shard) > 0 ? ROOMS : inner;
+                }
+                progress.observe(index);
+            } finally {
+                shard.unlock();
+            }
+        }
+        if (inner != 0) {
+            return inner << 6 | index;
+        }
+        return index + 1 == HashSlots.SHARDS ? 0 : index + 1;
+    }
+
+    /** The number of rooms in the database; 0 if none can be a key for the client. */
+    private long roomCount(Shard shard) {
+        return reader.rooms().seesAny()
+                ? shard.streams().tables().of(reader.database()).count()
+                : 0;
+    }
+
+    private long scanRooms(RoomTables rooms, long from, int countHint, Consumer<StreamRoom> visitor) {
+        long end = Math.min(rooms.numberEnd(), from + NUMBERS_PER_CALL_MAX);
+        long number = from;
+        for (int left = Math.max(1, countHint); left > 0 && number < end; number++) {
+            StreamRoom room = rooms.byNumber(reader.database(), number);
+            if (room != null && reader.rooms().isKey(room)) {
+                visitor.accept(room);
+                left--;
+            }
+        }
+        return number < rooms.numberEnd() ? ROOMS | number : 0;
+    }
+
+    private @Nullable StreamRoom randomRoom(RoomTables rooms, long random) {
+        for (int i = 0; i < rooms.numberEnd(); i++) {
+            StreamRoom room = rooms.byNumber(reader.database(), Math.floorMod(random + i, rooms.numberEnd()));
+            if (room != null && reader.rooms().isKey(room)) {
+                return room;
+            }
+        }
+        return null;
+    }
+
+    /** See {@link ShardAccessor#randomEntry}. */
+    void random(long random, long now, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+        int first = (int) (random >>> 58);
+        for (int i = 0; i < HashSlots.SHARDS; i++) {
+            int index = first + i & HashSlots.SHARDS - 1;
+            Shard shard = node.shard(index);
+            if (!shard.isServed()) {
+                continue;
+            }
+            reader.acquire(shard);
+            try {
+                long entry = shard.randomEntry(random, now);
+                long rooms = roomCount(shard);
+                long all = rooms + shard.databases().keyCount(reader.database());
+                boolean takesRoom = rooms > 0 && (entry == 0 || Math.floorMod(random >>> 24, all) < rooms);
+                StreamRoom room = takesRoom ? randomRoom(shard.streams().tables(), random) : null;
+                if (room != null) {
+                    progress.observe(index);
+                    roomVisitor.accept(room);
+                    return;
+                }
+                if (entry != 0) {
+                    progress.observe(index);
+                    visitor.entry(entry);
+                    return;
+                }
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+
+/**
+ * Builds the ADVANCE operation. When it is logged, it contains the names of the removed keys for readers of the log.
+ * Confined to the thread of its accessor, which reuses it.
+ */
+final class ExpiryOperationBuilder implements ValueSink {
+    /** A step ends when the names have this size, so that log records stay small. */
+    private static final int NAMES_BYTES_MAX = 16 * 1024;
+
+    private static final int PREFIX_BYTES = EncodedOperation.prefixLength(OperationFlags.HAS_ARGUMENT);
+    private static final int LENGTH_BYTES = 2;
+
+    /** The maximum size of the logged operation; the last name may have the maximum length. */
+    static final int OPERATION_BYTES_MAX =
+            PREFIX_BYTES + NAMES_BYTES_MAX + LENGTH_BYTES + EncodedOperation.KEY_BYTES_MAX;
+
+    private final NativeBuffer buffer = new NativeBuffer(1024);
+    private final ValueSink fields;
+    private int used;
+    private int database;
+
+    /** @param fields receives the hashes whose fields expire */
+    ExpiryOperationBuilder(ValueSink fields) {
+        this.fields = fields;
+    }
+
+    /** Starts a step with a maximum number of items, whose keys are all in one database; returns the operation to apply. */
+    long propose(long itemsMax, int ofKeys) {
+        database = ofKeys;
+        buffer.shrinkTo(NAMES_BYTES_MAX);
+        used = PREFIX_BYTES;
+        return operation(itemsMax);
+    }
+
+    @Override
+    public void value(long entry) {
+        int length = KeyValueEntry.keyLength(entry);
+        long at = buffer.ensure(used + LENGTH_BYTES + (long) length, used) + used;
+        RawMemory.putShort(at, (short) length);
+        RawMemory.copy(KeyValueEntry.key(entry), at + LENGTH_BYTES, length);
+        used += LENGTH_BYTES + length;
+    }
+
+    @Override
+    public void fieldsExpired(long entry, boolean all) {
+        fields.fieldsExpired(entry, all);
+    }
+
+    @Override
+    public boolean isFull() {
+        return used - PREFIX_BYTES >= NAMES_BYTES_MAX;
+    }
+
+    /** The operation to log. It has the number of processed items, because a replay does not stop at a size. */
+    long applied(long itemsMax, long done) {
+        return operation(isFull() ? done : itemsMax);
+    }
+
+    private long operation(long items) {
+        long target = buffer.address();
+        EncodedOperation.putPrefix(
+                target, OperationType.ADVANCE, OperationFlags.HAS_ARGUMENT, 0, used - PREFIX_BYTES, 0, items);
+        EncodedOperation.setDatabase(target, database);
+        return target;
+    }
+}

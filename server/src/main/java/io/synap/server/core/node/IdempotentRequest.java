@@ -1,0 +1,66 @@
+package io.synap.server.core.node;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.SessionLimits;
+import io.synap.protocol.operation.SessionPrefix;
+
+/**
+ * A request of a session that is being executed. It numbers the request's operations: a repeated request executes the
+ * same operations in the same order, so each gets the same number. Confined to its event loop; created each time the
+ * request's handler starts.
+ */
+public final class IdempotentRequest {
+    private final SessionId session;
+    private final long number;
+    private final long answeredBelow;
+    private int parts;
+
+    /**
+     * @param answeredBelow requests below this number have been answered; 0 if unknown
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    public IdempotentRequest(SessionId session, long number, long answeredBelow) {
+        if (session.isNone()) {
+            throw invalid("a request with a number needs the ID of a session");
+        }
+        if (number < 1) {
+            throw invalid("the number of a request must be from 1 to " + Long.MAX_VALUE);
+        }
+        if (answeredBelow < 0) {
+            throw invalid("'answered_below' must not be negative");
+        }
+        if (answeredBelow > number) {
+            throw invalid("request " + number + " is below 'answered_below', " + answeredBelow);
+        }
+        this.session = session;
+        this.number = number;
+        this.answeredBelow = Math.max(1, answeredBelow);
+    }
+
+    private static SynapException invalid(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+
+    /** Makes sure that the request can have this number of further operations. */
+    void ensureParts(int more) {
+        if (more > SessionLimits.PART_MAX + 1 - parts) {
+            throw invalid("a request in a session has at most " + (SessionLimits.PART_MAX + 1) + " operations");
+        }
+    }
+
+    /**
+     * Copies an operation and adds the request's next number. The target must have space for {@link
+     * SessionPrefix#BYTES} more bytes.
+     */
+    void stamp(long operation, long target) {
+        ensureParts(1);
+        SessionPrefix.copy(operation, target, session.high(), session.low(), number, answeredBelow, parts++);
+    }
+
+    /** As {@link #stamp}, for the one operation that stands for the whole request. */
+    void stampWhole(long operation, long target) {
+        SessionPrefix.copy(operation, target, session.high(), session.low(), number, answeredBelow, 0);
+    }
+}

@@ -1,0 +1,163 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.engine.session.IdempotencySessionStore.RequestStatus;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.SessionLimits;
+import io.synap.protocol.operation.SessionPrefix;
+import io.synap.server.core.limit.LimitHitCounter;
+import org.jspecify.annotations.Nullable;
+
+/** Stamps an accessor's operations with their session, for deduplication. Confined to the thread of that accessor. */
+final class IdempotentWriteStamper {
+    private static final int KEPT_BYTES_MAX = 1024 * 1024;
+
+    private final DataNode node;
+    private final NativeBuffer scratch = new NativeBuffer(512);
+    private final OperationBatch batch = new OperationBatch();
+    private @Nullable IdempotentRequest call;
+
+    IdempotentWriteStamper(DataNode node) {
+        this.node = node;
+    }
+
+    void within(@Nullable IdempotentRequest request) {
+        if (call != null) {
+            scratch.shrinkTo(KEPT_BYTES_MAX);
+            batch.clear();
+        }
+        call = request;
+    }
+
+    /** The operation to execute: the same one, or a copy with the session's data that is valid until the next call. */
+    long stamped(long operation) {
+        IdempotentRequest request = call;
+        if (request == null) {
+            return operation;
+        }
+        long target = scratch.ensure(EncodedOperation.length(operation) + (long) SessionPrefix.BYTES, 0);
+        request.stamp(operation, target);
+        return target;
+    }
+
+    /** As {@link #stamped(long)}, for operations that are executed as one. */
+    OperationBatch stamped(OperationBatch operations) {
+        IdempotentRequest request = call;
+        if (request == null) {
+            return operations;
+        }
+        request.ensureParts(operations.count());
+        batch.clear();
+        for (int i = 0; i < operations.count(); i++) {
+            long operation = operations.operation(i);
+            request.stamp(operation, batch.reserve(EncodedOperation.length(operation) + (long) SessionPrefix.BYTES));
+        }
+        return batch;
+    }
+
+    /** Makes sure that an operation fits. A repeated one always does, because it adds nothing. */
+    void admit(WriteAdmissionControl admission, long operation, long stamped, ShardAccessor access) {
+        try {
+            admission.admit(operation, access);
+        } catch (SynapException full) {
+            if (requestStatus(stamped, access) != RequestStatus.DONE) {
+                throw full;
+            }
+        }
+    }
+
+    /**
+     * As {@link #admit(WriteAdmissionControl, long, long, ShardAccessor)}, for operations that are executed as one; either all are
+     * repeated or none.
+     */
+    void admit(
+            WriteAdmissionControl admission,
+            OperationBatch operations,
+            OperationBatch stamped,
+            boolean onlyIfAllAbsent,
+            ShardAccessor access) {
+        try {
+            admission.admit(operations, onlyIfAllAbsent, access);
+        } catch (SynapException full) {
+            if (operations.count() == 0 || requestStatus(stamped.operation(0), access) != RequestStatus.DONE) {
+                throw full;
+            }
+        }
+    }
+
+    /** @throws SynapException if the operation's number belongs to another command, which an outcome has no message for */
+    void ensureNotReused(long operation, ShardAccessor access) {
+        if (requestStatus(operation, access) == RequestStatus.ANOTHER) {
+            throw refusal(RequestStatus.ANOTHER, operation);
+        }
+    }
+
+    /** Locks the operation's shard. */
+    private RequestStatus requestStatus(long operation, ShardAccessor access) {
+        if (!EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
+            return RequestStatus.NEW;
+        }
+        Shard shard = node.shardOf(operation);
+        access.acquire(shard);
+        try {
+            return shard.sessions().requestStatus(operation);
+        } finally {
+            shard.unlock();
+        }
+    }
+
+    /**
+     * Whether operations that are executed as one were executed before. Their shards must be locked.
+     *
+     * @throws SynapException if a shard would refuse its part; then none may be executed
+     */
+    boolean isRepeat(OperationBatch operations) {
+        if (call == null) {
+            return false;
+        }
+        @Nullable SynapException refused = null;
+        for (int i = 0; i < operations.count(); i++) {
+            long operation = operations.operation(i);
+            RequestStatus standing = node.shardOf(operation).sessions().requestStatus(operation);
+            if (standing == RequestStatus.DONE) {
+                // They are one record of the log, so all were executed if one was.
+                node.shardOf(operation).sessions().countRepeat();
+                return true;
+            }
+            refused = standing == RequestStatus.NEW ? refused : refusal(standing, operation);
+        }
+        if (refused != null) {
+            throw refused;
+        }
+        return false;
+    }
+
+    /** The error for a request that violates a rule of sessions. */
+    static SynapException refusal(RequestStatus standing, long operation) {
+        String request = "number " + SessionPrefix.number(operation) + " of this session ";
+        return switch (standing) {
+            case ANOTHER ->
+                new SynapException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        request + "was used for another command before; every request needs a new number");
+            case PASSED ->
+                new SynapException(
+                        ErrorCode.SESSION_NUMBER_PASSED,
+                        request + "is no longer remembered, and may have been executed: it is below 'answered_below', "
+                                + SessionLimits.WINDOW + " or more below the highest, or newer results took its place");
+            case TOO_MANY -> LimitHitCounter.SESSIONS.refuses(new SynapException(ErrorCode.TOO_MANY_SESSIONS));
+            case NEW, DONE -> throw new IllegalArgumentException("it is not refused");
+        };
+    }
+
+    /** Makes sure that no session is active, for commands that cannot be repeated. */
+    void ensureNone() {
+        if (call != null) {
+            throw new IllegalStateException("a command that reads before it writes was let into a session");
+        }
+    }
+}

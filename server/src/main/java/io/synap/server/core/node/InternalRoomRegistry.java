@@ -1,0 +1,128 @@
+package io.synap.server.core.node;
+
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.TopicPartitioner;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.Namespace;
+import io.synap.server.core.security.NamespaceResolver;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The internal rooms, which are not keys: the audit log, the rooms of log analysis, and partitions of topics. All are
+ * in database 0. Thread-safe.
+ */
+public final class InternalRoomRegistry {
+    private static final byte[] LOGS = ProjectRooms.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] AUDIT = EffectivePermissions.AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
+
+    private final StorageEngine engine;
+    private volatile byte[] reserved = new byte[0];
+    private volatile NamespaceResolver namespaces = NamespaceResolver.NONE;
+
+    InternalRoomRegistry(StorageEngine engine) {
+        this.engine = engine;
+        markCandidates();
+    }
+
+    /** Lets only the server write to a room. There is one such room. */
+    void reserve(byte[] name) {
+        reserved = name.clone();
+        markCandidates();
+    }
+
+    /** Sets the namespaces whose defaults all other rooms get. */
+    public void setNamespaces(NamespaceResolver configured) {
+        namespaces = configured;
+    }
+
+    /** The settings that a room gets if it is created without its own; null if it is in no namespace, or belongs to the server. */
+    public @Nullable Settings defaultsOf(int database, NativeRange room) {
+        Namespace namespace = namespaces.of(room.address(), room.length());
+        return namespace == null || contain(database, room.toArray()) ? null : namespace.retention();
+    }
+
+    /** The shards keep a list of the names that can be such rooms, so that counting keys does not visit all rooms. */
+    private void markCandidates() {
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            Shard shard = engine.shard(index);
+            shard.lock();
+            try {
+                shard.streams().tables().mark(name -> isInternal(name) || TopicPartitioner.partitionOfRoom(name) >= 0);
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
+
+    boolean isReserved(long name, int length) {
+        return RawMemory.same(name, length, reserved);
+    }
+
+    boolean isReserved(byte[] name) {
+        return Arrays.equals(name, reserved);
+    }
+
+    /** Whether a room with this name in this database belongs to the server. */
+    public boolean contain(int database, byte[] name) {
+        return database == 0 && (isInternal(name) || isPartition(name));
+    }
+
+    /** The error for deleting an internal room or queue without {@code force}. */
+    public static SynapException needsForce(String kind) {
+        return new SynapException(
+                ErrorCode.INVALID_ARGUMENT, "this " + kind + " is internal to the server; deleting it needs force");
+    }
+
+    /** Whether the server keeps its own data in a room with this name. */
+    public boolean isInternal(byte[] name) {
+        return (name.length > 0 && isReserved(name)) || startsWith(name, LOGS) || startsWith(name, AUDIT);
+    }
+
+    private static boolean startsWith(byte[] name, byte[] prefix) {
+        return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
+    }
+
+    private boolean isPartition(byte[] name) {
+        int partition = TopicPartitioner.partitionOfRoom(name);
+        if (partition < 0) {
+            return false;
+        }
+        byte[] topic = TopicPartitioner.topicOfRoom(name);
+        return partition < engine.shard(HashSlots.shardOf(topic)).topics().partitionCount(Bytes.of(topic));
+    }
+
+    /** The names of those in a shard. */
+    List<Bytes> in(Shard shard) {
+        List<Bytes> names = new ArrayList<>();
+        for (Bytes name : shard.streams().tables().of(0).marked()) {
+            if (contain(0, name.toArray())) {
+                names.add(name);
+            }
+        }
+        return names;
+    }
+
+    /** The number of rooms in a database that are keys. It takes no lock. */
+    public long otherCount(int database) {
+        long count = 0;
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            Shard shard = engine.shard(index);
+            count += shard.streams().tables().of(database).count()
+                    - (database == 0 ? in(shard).size() : 0);
+        }
+        return Math.max(0, count);
+    }
+}

@@ -1,0 +1,155 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.server.core.limit.LimitHitCounter;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Notifies watches and client-side caches when a key or a room changes. Thread-safe. An observer that is added before a
+ * read learns of the first change after that read.
+ */
+public final class KeyChangeNotifier {
+    /** The memory for the names that caches have read. Above it, old names count as changed. */
+    static final long TRACKED_BYTES_MAX = 32L << 20;
+
+    /** Is called on any thread, usually under the lock of a shard. It must not wait. */
+    public interface Observer {
+        void changed(Bytes name, int database);
+    }
+
+    /** The cache of a client. It does not distinguish databases. */
+    public interface Cache extends Observer {
+        /** Any number of names has changed. */
+        void allChanged();
+    }
+
+    final KeyObserverRegistry watched = new KeyObserverRegistry();
+    private final KeyObserverRegistry tracked = new KeyObserverRegistry();
+    private final Set<Cache> caches = ConcurrentHashMap.newKeySet();
+    private final Set<Cache> ofAllNames = ConcurrentHashMap.newKeySet();
+
+    /** The shards take turns to drop a name. */
+    private final AtomicInteger evicted = new AtomicInteger();
+
+    /** For ADVANCE, which does not list the hashes whose fields it removes. */
+    final ValueSink expiredFields = new ValueSink() {
+        @Override
+        public void value(long entry) {}
+
+        @Override
+        public void fieldsExpired(long entry, boolean all) {
+            if (!caches.isEmpty()) {
+                byte[] name = RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+                notifyCaches(HashSlots.shardOf(name), Bytes.of(name), 0);
+            }
+        }
+    };
+
+    /** Whether there has ever been an observer. One field, because every write reads it. */
+    private volatile boolean isUsed;
+
+    KeyChangeNotifier() {}
+
+    void use() {
+        if (!isUsed) {
+            isUsed = true;
+        }
+    }
+
+    /** @param allNames whether it is notified of every name, not only those of {@link #track} */
+    public void add(Cache cache, boolean allNames) {
+        use();
+        caches.add(cache);
+        if (allNames) {
+            ofAllNames.add(cache);
+        }
+    }
+
+    /** The cache can still be notified of the names that it has tracked. */
+    public void remove(Cache cache) {
+        ofAllNames.remove(cache);
+        if (caches.remove(cache) && caches.isEmpty()) {
+            // Evicted and not cleared, because another cache may be added meanwhile.
+            for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+                boolean more = true;
+                while (more && caches.isEmpty()) {
+                    more = tracked.evict(shard);
+                }
+            }
+        }
+    }
+
+    /** The number of caches. */
+    public int caches() {
+        return caches.size();
+    }
+
+    /** Notifies a cache of the next change of a name. */
+    public void track(Cache cache, long name, int length) {
+        int shard = HashSlots.shardOf(name, length);
+        while (tracked.bytes() > TRACKED_BYTES_MAX) {
+            if (tracked.evict(evicted.getAndIncrement() & HashSlots.SHARDS - 1)) {
+                LimitHitCounter.TRACKED_KEYS.reached();
+            }
+        }
+        tracked.add(shard, Bytes.of(RawMemory.toArray(name, length)), cache);
+    }
+
+    /** An operation has changed a shard, whose lock is held. */
+    void applied(int shard, long operation) {
+        if (isUsed && (watched.hasAny(shard) || !caches.isEmpty())) {
+            notifyObservers(shard, operation);
+        }
+    }
+
+    private void notifyObservers(int shard, long operation) {
+        byte type = EncodedOperation.type(operation);
+        int database = EncodedOperation.database(operation);
+        if (type == OperationType.FLUSH || type == OperationType.SWAP_DATABASES || type == OperationType.MOVE_PLACE) {
+            // A watch finds these changes by itself, see KeyWatch.
+            tracked.clear(shard);
+            allChanged();
+        } else if (type == OperationType.ADVANCE) {
+            long at = EncodedOperation.value(operation);
+            for (long end = at + EncodedOperation.valueLength(operation); at < end; ) {
+                int length = RawMemory.getUnsignedShort(at);
+                notifyCaches(shard, Bytes.of(RawMemory.toArray(at + Short.BYTES, length)), database);
+                at += Short.BYTES + length;
+            }
+        } else if (OperationType.isOfDatabase(type) && !isOfGroups(type)) {
+            Bytes name =
+                    Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+            if (watched.hasAny(shard) && type != OperationType.ROOM_EXPIRED) {
+                watched.notifyObservers(shard, name, database, false);
+            }
+            notifyCaches(shard, name, database);
+        }
+    }
+
+    /** As in Redis, the groups of a room are no part of its value. */
+    private static boolean isOfGroups(byte type) {
+        return type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST;
+    }
+
+    private void notifyCaches(int shard, Bytes name, int database) {
+        if (tracked.hasAny(shard)) {
+            tracked.notifyObservers(shard, name, database, true);
+        }
+        if (!ofAllNames.isEmpty()) {
+            ofAllNames.forEach(cache -> cache.changed(name, database));
+        }
+    }
+
+    /** The data may have been replaced. */
+    void allChanged() {
+        caches.forEach(Cache::allChanged);
+    }
+}

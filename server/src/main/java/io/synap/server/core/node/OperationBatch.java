@@ -1,0 +1,99 @@
+package io.synap.server.core.node;
+
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.server.data.notify.KeyspaceEventType;
+import java.util.Arrays;
+
+/** Several encoded operations that are executed as one. Confined to its owner, which clears and reuses it. */
+public final class OperationBatch {
+    private static final int KEPT_BYTES_MAX = 64 * 1024;
+    private final NativeBuffer buffer = NativeBuffer.uncounted(4 * 1024);
+    private long[] offsets = new long[16];
+    private int count;
+    private long used;
+
+    public void clear() {
+        count = 0;
+        used = 0;
+        buffer.shrinkTo(KEPT_BYTES_MAX);
+    }
+
+    /** Encodes and adds an operation; key and value are copied. */
+    public void add(
+            byte type, int flags, long key, int keyLength, long value, int valueLength, long deadline, long argument) {
+        long target = reserve(EncodedOperation.prefixLength(flags) + keyLength + (long) valueLength);
+        long at = EncodedOperation.putPrefix(target, type, flags, keyLength, valueLength, deadline, argument);
+        RawMemory.copy(key, at, keyLength);
+        RawMemory.copy(value, at + keyLength, valueLength);
+    }
+
+    /** Adds an encoded operation; it is copied. */
+    public void add(long operation) {
+        int length = EncodedOperation.length(operation);
+        RawMemory.copy(operation, reserve(length), length);
+    }
+
+    /** Encodes and adds an operation. */
+    public void add(Operation operation) {
+        var _ = OperationCodec.encode(operation, reserve(OperationCodec.encodedLengthMax(operation)));
+    }
+
+    /** Adds an operation of this length, which the caller must write at once. Earlier addresses become invalid. */
+    public long reserve(long length) {
+        long base = buffer.ensure(used + length, used);
+        if (count == offsets.length) {
+            offsets = Arrays.copyOf(offsets, count * 2);
+        }
+        long target = base + used;
+        offsets[count++] = used;
+        used += length;
+        return target;
+    }
+
+    /** Names the event of the operation that was added last. */
+    public void event(KeyspaceEventType event) {
+        event.writeTo(operation(count - 1));
+    }
+
+    /** The shards of all operations; bit i is shard i. */
+    long shards() {
+        long shards = 0;
+        for (int i = 0; i < count; i++) {
+            shards |= 1L << DataNode.shardIndex(operation(i));
+        }
+        return shards;
+    }
+
+    /** A condition of a key. */
+    interface KeyTest {
+        boolean holds(long key, int keyLength);
+    }
+
+    /** Whether the condition is true for the key of at least one operation. */
+    boolean anyKey(KeyTest test) {
+        for (int i = 0; i < count; i++) {
+            long operation = operation(i);
+            if (test.holds(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public int count() {
+        return count;
+    }
+
+    /** The total encoded length in bytes. */
+    public long bytes() {
+        return used;
+    }
+
+    public long operation(int index) {
+        return buffer.address() + offsets[index];
+    }
+}

@@ -1,0 +1,320 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.KeyOperationExecutor;
+import io.synap.engine.stream.RoomTable;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.TopicOperation;
+import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.notify.KeyspaceEventType;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Treats rooms as keys for a client of the Redis protocol. Confined to the thread of its accessor.
+ *
+ * <p>These rules are applied before an operation is executed, and what follows from them is logged as further operations. So the engine
+ * keeps keys and rooms apart, and replay does not depend on the rules. If a key and a room have one name, the room is left alone.
+ */
+public final class RoomKeyspaceAdapter {
+    private final DataNode node;
+    private final ShardAccessor access;
+    private final OperationBatch batch = new OperationBatch();
+    private final OperationWriter writer = new OperationWriter();
+    private EffectivePermissions rights = EffectivePermissions.NONE;
+
+    RoomKeyspaceAdapter(DataNode node, ShardAccessor access) {
+        this.node = node;
+        this.access = access;
+    }
+
+    /** Sets the rights of the client. For {@link EffectivePermissions#NONE}, as for named commands, no room is a key. */
+    public void setRights(EffectivePermissions ofClient) {
+        rights = ofClient;
+    }
+
+    /** The room with this name in a locked shard, if it is a key for the client; otherwise null. */
+    public @Nullable StreamRoom find(Shard shard, long name, int length) {
+        StreamRoom room = shard.streams().find(name, length);
+        return room != null && isKey(room) ? room : null;
+    }
+
+    boolean seesAny() {
+        return rights.allowAny(PermissionDomain.STREAM, Permission.READ)
+                || rights.allowAny(PermissionDomain.STREAM, Permission.CONFIGURE);
+    }
+
+    /** Whether the client sees a room as a key. */
+    public boolean isKey(StreamRoom room) {
+        return !room.isExpired(access.now())
+                && (may(Permission.READ, room) || may(Permission.CONFIGURE, room))
+                && !node.serverRooms().contain(room.database(), room.name());
+    }
+
+    /** Whether the client has a permission on a room. */
+    public boolean may(Permission permission, StreamRoom room) {
+        return rights.allowAny(PermissionDomain.STREAM, permission)
+                && rights.allow(PermissionDomain.STREAM, permission, room.name());
+    }
+
+    /** @throws SynapException NO_PERMISSION if the client lacks the permission on the room with this name, or if it is the server's */
+    public void require(Permission permission, int database, byte[] name) {
+        rights.require(PermissionDomain.STREAM, permission, name);
+        access.ensureWritable(Bytes.of(name));
+        if (node.serverRooms().contain(database, name)) {
+            throw new SynapException(
+                    ErrorCode.NO_PERMISSION, "this room belongs to the server or to a topic, and is no key");
+        }
+    }
+
+    /** Whether a locked shard has a key with this name that the client may know of, so that no room can get the name. */
+    public boolean isOtherKey(Shard shard, long name, int length) {
+        return shard.peek(name, length, access.now()) != 0
+                && rights.allow(PermissionDomain.KV, Permission.READ, name, length);
+    }
+
+    /**
+     * The room that is in the way of an operation in a locked shard: one that is the operation's key, or an expired one with the name
+     * of its room. Otherwise null.
+     */
+    @Nullable
+    StreamRoom conflictingRoom(Shard shard, long operation) {
+        RoomTable table = shard.streams().tables().of(EncodedOperation.database(operation));
+        byte type = EncodedOperation.type(operation);
+        if ((OperationType.isOfKeys(type) ? table.count() : table.expiringCount()) == 0) {
+            return null;
+        }
+        long name = EncodedOperation.key(operation);
+        int length = EncodedOperation.keyLength(operation);
+        shard.selectDatabase(EncodedOperation.database(operation));
+        if (OperationType.isOfKeys(type)) {
+            StreamRoom room = find(shard, name, length);
+            boolean isForRoom = type != OperationType.FLUSH && !EncodedOperation.has(operation, OperationFlags.EVICTED);
+            return room != null && isForRoom && shard.peek(name, length, access.now()) == 0 ? room : null;
+        }
+        StreamRoom room = OperationType.isOfStreams(type) ? shard.streams().find(name, length) : null;
+        return room != null && room.isExpired(access.now()) ? room : null;
+    }
+
+    /** Executes an operation that a room was in the way of. */
+    OperationOutcome write(int index, long operation, ValueSink sink, OperationOutcome outcome) {
+        access.begin(1L << index | withExclusiveGroups(EncodedOperation.database(operation)));
+        try {
+            StreamRoom room = conflictingRoom(access.shard(index), operation);
+            if (room == null) {
+                return access.writeTo(index, operation, sink);
+            }
+            outcome.clear();
+            if (room.isExpired(access.now())) {
+                remove(List.of(room), OperationType.ROOM_EXPIRED, null);
+                return access.writeTo(index, operation, sink);
+            }
+            ensureReplaces(operation);
+            if (EncodedOperation.type(operation) == OperationType.SET) {
+                return set(index, room, operation, outcome);
+            }
+            require(Permission.CONFIGURE, room.database(), room.name());
+            if (EncodedOperation.type(operation) == OperationType.EXPIRE) {
+                return expire(index, room, operation, outcome);
+            }
+            boolean stores = stores(operation);
+            remove(List.of(room), OperationType.ROOM_DELETE, stores ? KeyspaceEventType.NONE : null);
+            if (stores) {
+                return access.writeTo(index, operation, sink);
+            }
+            return removed(outcome);
+        } finally {
+            access.commit();
+        }
+    }
+
+    /** @throws SynapException WRONG_TYPE unless the operation applies to a key of any type */
+    private static void ensureReplaces(long operation) {
+        boolean replaces = switch (EncodedOperation.type(operation)) {
+            case OperationType.SET, OperationType.DELETE -> !EncodedOperation.has(operation, OperationFlags.RETURN_OLD);
+            case OperationType.EXPIRE -> true;
+            case OperationType.COLLECTION ->
+                (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
+            default -> false;
+        };
+        if (!replaces) {
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+    }
+
+    /** Whether an operation that replaces a key leaves one. */
+    private static boolean stores(long operation) {
+        byte type = EncodedOperation.type(operation);
+        return type == OperationType.SET
+                || (type == OperationType.COLLECTION
+                        && EncodedOperation.valueLength(operation) > CollectionOperationWriter.HEAD_BYTES);
+    }
+
+    /** The outcome of an operation that has removed a key. */
+    private static OperationOutcome removed(OperationOutcome outcome) {
+        outcome.clear();
+        outcome.applied(0);
+        outcome.number(1);
+        outcome.item(null, 0);
+        outcome.item(null, 0);
+        return outcome;
+    }
+
+    private OperationOutcome set(int index, StreamRoom room, long operation, OperationOutcome outcome) {
+        if (EncodedOperation.has(operation, OperationFlags.IF_VERSION)) {
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+        if (EncodedOperation.has(operation, OperationFlags.IF_ABSENT)) {
+            return outcome;
+        }
+        require(Permission.CONFIGURE, room.database(), room.name());
+        long deadline = EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE)
+                ? room.expiresAt()
+                : EncodedOperation.deadline(operation);
+        remove(List.of(room), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+        long plain = begin(OperationType.SET, operation, deadline)
+                .putRaw(EncodedOperation.value(operation), EncodedOperation.valueLength(operation))
+                .end();
+        EncodedOperation.setEvent(plain, EncodedOperation.event(operation));
+        return writeLike(operation, index, plain);
+    }
+
+    private OperationOutcome expire(int index, StreamRoom room, long operation, OperationOutcome outcome) {
+        boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
+        long deadline = EncodedOperation.deadline(operation);
+        if (expires
+                ? !KeyOperationExecutor.ruleAllows(EncodedOperation.flags(operation), room.expiresAt(), deadline)
+                : room.expiresAt() == 0) {
+            return outcome;
+        }
+        if (expires && deadline <= access.now()) {
+            remove(List.of(room), OperationType.ROOM_DELETE, null);
+            return removed(outcome);
+        }
+        long change = begin(OperationType.ROOM_EXPIRE, operation, deadline).end();
+        (expires ? KeyspaceEventType.EXPIRE : KeyspaceEventType.PERSIST).writeTo(change);
+        return writeLike(operation, index, change);
+    }
+
+    /** Starts an operation with the key of another one. */
+    private OperationWriter begin(byte type, long like, long deadline) {
+        int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
+        return writer.begin(type, flags, EncodedOperation.key(like), EncodedOperation.keyLength(like), deadline, 0);
+    }
+
+    private OperationOutcome writeLike(long like, int index, long operation) {
+        EncodedOperation.setDatabase(operation, EncodedOperation.database(like));
+        access.ensureLevel(operation);
+        return access.writeTo(index, operation, ShardAccessor.noSink());
+    }
+
+    /**
+     * Removes the rooms that are in the way of operations whose shards are locked.
+     *
+     * @throws SynapException WRONG_TYPE, NO_PERMISSION; then none is removed
+     */
+    void removeConflictingRooms(OperationBatch operations) {
+        Set<StreamRoom> replaced = null;
+        for (int i = 0; i < operations.count(); i++) {
+            long operation = operations.operation(i);
+            StreamRoom room = OperationType.isOfKeys(EncodedOperation.type(operation))
+                    ? conflictingRoom(node.shardOf(operation), operation)
+                    : null;
+            // The further pieces of a large collection find the room replaced by the first.
+            boolean isGone = replaced != null && replaced.contains(room);
+            if (room != null && !isGone && EncodedOperation.type(operation) != OperationType.EXPIRE) {
+                ensureReplaces(operation);
+                require(Permission.CONFIGURE, room.database(), room.name());
+                replaced = replaced == null ? new LinkedHashSet<>() : replaced;
+                replaced.add(room);
+            }
+        }
+        if (replaced != null) {
+            remove(List.copyOf(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+        }
+    }
+
+    /**
+     * Removes rooms of locked shards within a transaction, and the exclusive groups that read them. It checks no
+     * rights.
+     *
+     * @param event null for the usual one
+     */
+    void remove(List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
+        batch.clear();
+        addRemoval(batch, rooms, type, event);
+        access.applyAll(batch, false);
+        batch.clear();
+    }
+
+    /** Adds the operations of {@link #remove} to a batch. They have their databases. */
+    public void addRemoval(OperationBatch batch, List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
+        Set<Bytes> names = new HashSet<>();
+        for (StreamRoom room : rooms) {
+            long operation = writer.begin(type, Bytes.of(room.name())).end();
+            EncodedOperation.setDatabase(operation, room.database());
+            if (event != null
+                    && (node.leadership() == null || node.featureLevel().allows(2))) {
+                event.writeTo(operation);
+            }
+            batch.add(operation);
+            if (room.database() == 0) {
+                names.add(Bytes.of(room.name()));
+            }
+        }
+        exclusiveGroups(names).forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
+    }
+
+    /** The exclusive groups that read one of these rooms of database 0. Their shards join the transaction. */
+    public List<Bytes> exclusiveGroups(Set<Bytes> rooms) {
+        List<Bytes> groups = new ArrayList<>();
+        long shards = rooms.isEmpty() ? 0 : withExclusiveGroups(0);
+        access.transaction.locks.takeMore(shards);
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            groups.addAll(node.shard(Long.numberOfTrailingZeros(rest)).topics().groupsOf(Source.ROOM, rooms));
+        }
+        return groups;
+    }
+
+    /** The shards that have exclusive groups which can read rooms of this database. */
+    private long withExclusiveGroups(int database) {
+        long shards = 0;
+        for (int index = 0; database == 0 && index < HashSlots.SHARDS; index++) {
+            shards |= node.shard(index).topics().groupCount() > 0 ? 1L << index : 0;
+        }
+        return shards & node.groups().served();
+    }
+
+    /** Removes the expired room with the earliest deadline from a shard; returns whether there was one. */
+    boolean removeExpired(int index) {
+        access.begin(1L << index);
+        try {
+            StreamRoom room = node.shard(index).streams().tables().firstToExpire();
+            boolean isDue = room != null && room.isExpired(access.now());
+            if (room != null && isDue) {
+                remove(List.of(room), OperationType.ROOM_EXPIRED, null);
+            }
+            return isDue;
+        } finally {
+            access.commit();
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package io.synap.server.core.node;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A command needs a shard that a script holds. If the command has changed nothing, it can be executed again later. */
+public final class ShardBusyException extends SynapException {
+    private static final Logger LOG = LoggerFactory.getLogger(ShardBusyException.class);
+
+    private final transient LongScriptLocks holds;
+
+    private final long leftNanos;
+
+    ShardBusyException(LongScriptLocks holds, long leftNanos) {
+        super(
+                ErrorCode.OVERLOADED,
+                "Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.");
+        this.holds = holds;
+
+        this.leftNanos = leftNanos;
+    }
+
+    /** Whether the script has run for so long that the client gets this error instead of waiting. */
+    public boolean isOverdue() {
+        return leftNanos <= 0;
+    }
+
+    /** Runs the next attempt once on an event loop: when the shard is free, or when the script is overdue. */
+    public void retry(ScheduledExecutorService loop, Runnable attempt) {
+        Future<?> timer = loop.schedule(attempt, leftNanos, TimeUnit.NANOSECONDS);
+        whenFree(loop, () -> {
+            if (timer.cancel(false)) {
+                attempt.run();
+            }
+        });
+    }
+
+    /** @param mustComplete whether a part of the command is executed, so that it waits for the end of the script */
+    public void retry(ScheduledExecutorService loop, boolean mustComplete, Runnable attempt) {
+        if (mustComplete) {
+            whenFree(loop, attempt);
+        } else {
+            retry(loop, attempt);
+        }
+    }
+
+    /** Runs an action on an event loop when the shard is free, however long that takes. */
+    public void whenFree(Executor loop, Runnable action) {
+        holds.whenFree(() -> {
+            try {
+                loop.execute(action);
+            } catch (RejectedExecutionException stopped) {
+                LOG.debug("an event loop has stopped while it waited for a script");
+            }
+        });
+    }
+}

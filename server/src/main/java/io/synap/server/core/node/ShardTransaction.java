@@ -1,0 +1,110 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.NativeHeap;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.replication.log.RecordBuilder;
+import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.data.notify.KeyspaceNotificationRecorder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongConsumer;
+
+/**
+ * The locks and the log record of the operations between {@link TransactionalShardAccessor#begin} and {@link TransactionalShardAccessor#commit}.
+ * Confined to one thread at a time; reused.
+ */
+public final class ShardTransaction {
+    /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
+    private static final int OPERATION_BYTES = 64;
+
+    /** A command that has started can go on until these limits. They leave space below the largest record of the log. */
+    private static final long RECORD_BYTES_MAX = 1000L << 20;
+
+    private static final int RECORD_OPERATIONS_MAX = 16_000_000;
+    private static final int PART_BYTES = 8;
+    private static final int KEPT_BYTES = 16 * 1024;
+
+    private static final int CHUNK_BYTES = 256 * 1024;
+
+    final ShardTransactionLocks locks;
+    final KeyspaceNotificationRecorder notifications;
+    final RecordBuilder record = new RecordBuilder();
+
+    /** The number of calls of {@link TransactionalShardAccessor#begin} without a commit. */
+    int depth;
+
+    /** The shards that were changed. */
+    long written;
+
+    /** The memory that was admitted although it was not free. */
+    long overcommit;
+
+    /** See {@link TransactionalShardAccessor#afterCommit}. */
+    List<LongConsumer> actions = new ArrayList<>();
+
+    private final NativeBuffer kept = new NativeBuffer(KEPT_BYTES);
+    private final List<Long> chunks = new ArrayList<>();
+    private long next = kept.address();
+    private long end = next + KEPT_BYTES;
+
+    ShardTransaction(DataNode node) {
+        locks = new ShardTransactionLocks(node);
+        notifications = new KeyspaceNotificationRecorder(node.notifications());
+    }
+
+    /** @throws SynapException LIMIT_REACHED if no further command may write */
+    void ensureCapacity(TransactionSizeLimit limit) {
+        limit.check(
+                record.bytes() + (long) OPERATION_BYTES * record.count(), "the writes of the transaction or script");
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the record cannot take these operations */
+    void ensureCapacity(int operations, long bytes) {
+        if (record.bytes() + bytes + (long) PART_BYTES * operations > RECORD_BYTES_MAX
+                || record.count() + operations > RECORD_OPERATIONS_MAX) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "the writes exceed the largest record of the log");
+        }
+    }
+
+    /**
+     * Adds an operation that the shard has just applied.
+     *
+     * @param stays whether its memory stays unchanged until the record is appended
+     */
+    void add(Shard shard, long operation, boolean stays) {
+        int length = EncodedOperation.length(operation);
+        record.add(shard.index(), shard.sequence(), stays ? operation : copy(operation, length), length);
+        written |= 1L << shard.index();
+    }
+
+    private long copy(long operation, int length) {
+        if (length > end - next) {
+            long bytes = Math.max(CHUNK_BYTES, length);
+            next = NativeHeap.allocate(bytes);
+            end = next + bytes;
+            chunks.add(next);
+        }
+        RawMemory.copy(operation, next, length);
+        next += length;
+        return next - length;
+    }
+
+    /** Releases the locks and the memory. */
+    void end() {
+        locks.release();
+        written = 0;
+        overcommit = 0;
+        next = kept.address();
+        end = next + KEPT_BYTES;
+        if (!chunks.isEmpty()) {
+            chunks.forEach(NativeHeap::free);
+            chunks.clear();
+        }
+        record.begin(0);
+    }
+}

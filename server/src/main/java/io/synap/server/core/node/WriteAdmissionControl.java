@@ -1,0 +1,362 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.CollectionVerb;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.QueueCodec;
+import io.synap.replication.log.LogCapacity;
+import io.synap.replication.log.WriteAheadLog;
+import io.synap.server.core.limit.LimitHitCounter;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks before an operation is appended whether memory and disk have space for it, and evicts keys if the policy
+ * allows that. Confined to the thread of its accessor.
+ *
+ * <p>The size of an operation is first estimated by its encoded form. If that does not fit, its shard calculates by how
+ * much the state would grow: not at all if the operation would be refused, little if it replaces something.
+ *
+ * <p>The memory use of the node is read once a batch, less often far below the limit, and the growth since then is added. Other event loops may
+ * write at the same time, so the limit can be exceeded by a few hundred kilobytes.
+ */
+final class WriteAdmissionControl {
+    /** The memory of an entry in addition to key and value: header, deadline, index slot, timer, rounding. */
+    private static final int ENTRY_OVERHEAD_BYTES = 64;
+
+    /** The maximum memory of a new room, with its first chunk or group. */
+    private static final int ROOM_OVERHEAD_BYTES = 2048;
+    /** The memory of a message in addition to its encoded form: header, index slot, timers, rounding. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 80;
+
+    /**
+     * The maximum number of evictions for a batch. An evicted key may be one that the batch replaces, so that the batch
+     * then needs more.
+     */
+    private static final int ROUNDS_MAX = 4;
+
+    /** How much a transaction that has written may add beyond the limit, if nothing can be evicted for it. */
+    private static final long OVERDRAFT_BYTES_MAX = 64L << 20;
+
+    /** With this much free, the memory use is read once in the interval, because that takes as long as several commands. */
+    private static final long PLENTY_BYTES = 256L << 20;
+
+    private static final long READ_INTERVAL_NANOS = 1_000_000;
+
+    private static final long NOTHING = Long.MIN_VALUE;
+
+    private final @Nullable WriteAheadLog log;
+    private final DataNode node;
+    private final MemoryBudget budget;
+    private final KeyEvictor eviction;
+    /** The free memory in bytes; {@link #NOTHING} while the disk is full. */
+    private long free = Long.MAX_VALUE;
+    /** As {@link #free}, for everything except keys. */
+    private long familiesFree = Long.MAX_VALUE;
+
+    /** The maximum and the time at which the free memory was read. */
+    private long maxBytesRead = -1;
+
+    private long nanosRead;
+
+    /** What transactions have overcommitted since {@link #evictOvercommitted}. */
+    private long overcommittedBytes;
+
+    WriteAdmissionControl(DataNode node, KeyEvictor eviction) {
+        this.log = node.log();
+        this.node = node;
+        this.budget = node.budget();
+        this.eviction = eviction;
+    }
+
+    /** Starts a batch. */
+    void tick() {
+        if (Math.min(free, familiesFree) < PLENTY_BYTES
+                || maxBytesRead != budget.maxBytes()
+                || logCapacity() != LogCapacity.ENOUGH
+                || (maxBytesRead != 0 && System.nanoTime() - nanosRead > READ_INTERVAL_NANOS)) {
+            refresh();
+        }
+    }
+
+    private void refresh() {
+        maxBytesRead = budget.maxBytes();
+        nanosRead = System.nanoTime();
+        if (logCapacity() == LogCapacity.ENOUGH) {
+            free = budget.freeBytes();
+            familiesFree =
+                    budget.bounds() ? budget.familiesMaxBytes() - node.engine().familyBytes() : Long.MAX_VALUE;
+        } else {
+            free = NOTHING;
+        }
+    }
+
+    private LogCapacity logCapacity() {
+        return log == null ? LogCapacity.ENOUGH : log.capacity();
+    }
+
+    /**
+     * Admits an operation that stores nothing and only needs space on the disk.
+     *
+     * @throws SynapException DISK_FULL
+     */
+    void admitRemoval() {
+        if (logCapacity() == LogCapacity.NONE) {
+            throw new SynapException(ErrorCode.DISK_FULL, "no space is left on the disk, not even to log a removal");
+        }
+    }
+
+    /**
+     * Admits operations that replace what they store, so that memory does not limit them.
+     *
+     * @throws SynapException DISK_FULL
+     */
+    void admitOnDisk(OperationBatch batch) {
+        for (int i = 0; logCapacity() != LogCapacity.ENOUGH && i < batch.count(); i++) {
+            if (need(batch.operation(i)) != 0) {
+                throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+            }
+        }
+    }
+
+    void admit(long operation, ShardAccessor access) {
+        long need = need(operation);
+        if (need == 0) {
+            admitRemoval();
+            return;
+        }
+        boolean ofKeys = isOfKeys(operation);
+        long overdraft = !ofKeys && LogsMemoryBudget.covers(operation) && logCapacity() == LogCapacity.ENOUGH
+                ? budget.logs().admit(operation, node, eviction, access)
+                : 0;
+        if (!fits(need, ofKeys)) {
+            need = Math.max(0, growth(operation, access));
+            freeMemory(
+                    need,
+                    overdraft,
+                    ofKeys,
+                    ofKeys ? EncodedOperation.key(operation) : 0,
+                    EncodedOperation.keyLength(operation),
+                    access);
+        }
+        admitted(need, EncodedOperation.length(operation));
+    }
+
+    /**
+     * Admits operations that are executed as one.
+     *
+     * @param onlyIfAllAbsent whether nothing is done if one of the keys exists
+     */
+    void admit(OperationBatch batch, boolean onlyIfAllAbsent, ShardAccessor access) {
+        long need = 0;
+        boolean ofKeys = true;
+        for (int i = 0; i < batch.count(); i++) {
+            need += need(batch.operation(i));
+            ofKeys &= isOfKeys(batch.operation(i));
+        }
+        if (need == 0) {
+            admitRemoval();
+            return;
+        }
+        if (!fits(need, ofKeys)) {
+            need = growth(batch, onlyIfAllAbsent, access);
+            for (int round = 0; round < ROUNDS_MAX && !fits(need, ofKeys); round++) {
+                freeMemory(need, 0, ofKeys, 0, 0, access);
+                need = growth(batch, onlyIfAllAbsent, access);
+            }
+        }
+        admitted(need, batch.bytes());
+    }
+
+    /**
+     * Admits an entry that grows by this size.
+     *
+     * @param spared a key that is not evicted for it
+     */
+    void admitEntry(long growth, long spared, int sparedLength, ShardAccessor access) {
+        if (!fits(growth, true)) {
+            freeMemory(growth, 0, true, spared, sparedLength, access);
+        }
+        admitted(growth, growth);
+    }
+
+    /** Admits growth of queues, rooms and topics. */
+    void admitBytes(long bytes, ShardAccessor access) {
+        if (!fits(bytes, false)) {
+            freeMemory(bytes, 0, false, 0, 0, access);
+        }
+        admitted(bytes, bytes);
+    }
+
+    private boolean fits(long need, boolean ofKeys) {
+        return need <= free && (ofKeys || need <= familiesFree);
+    }
+
+    private void admitted(long bytes, long logBytes) {
+        if (log != null && !log.hasDiskCapacity(logBytes)) {
+            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+        }
+        free -= bytes;
+        familiesFree -= bytes;
+    }
+
+    /**
+     * Evicts keys for an operation. If the operation needs nothing, this may still bring memory back below its maximum.
+     *
+     * @param overdraft by how much the operation may exceed the limits if nothing can be evicted
+     */
+    private void freeMemory(
+            long need, long overdraft, boolean ofKeys, long spared, int sparedLength, ShardAccessor access) {
+        refresh();
+        if (free == NOTHING) {
+            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+        }
+        if (access.isInTransaction() && overcommits(need, ofKeys, access.transaction)) {
+            free = Math.max(free, need);
+            familiesFree = Math.max(familiesFree, need);
+            return;
+        }
+        if (!ofKeys && need > 0 && need - overdraft > familiesFree) {
+            throw LimitHitCounter.MESSAGES_MEMORY.refuses(new SynapException(
+                    ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
+        }
+        if (need > free
+                && (access.isInTransaction() || !eviction.freeMemory(need, free, spared, sparedLength, access))
+                && need > 0
+                && need - overdraft > free) {
+            throw LimitHitCounter.MEMORY.refuses(new SynapException(ErrorCode.OUT_OF_MEMORY));
+        }
+        free = Math.max(free, need);
+    }
+
+    /**
+     * Whether a transaction may use memory that is not free. Nothing is evicted within a transaction, because its
+     * commands rely on what they have read; {@link #evictOvercommitted} does that later. A transaction that has written continues,
+     * so that it does not stop halfway.
+     */
+    private boolean overcommits(long need, boolean ofKeys, ShardTransaction transaction) {
+        if (fits(need, ofKeys)) {
+            return false;
+        }
+        if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.effectivePolicy())) {
+            if (transaction.written == 0 || transaction.overcommit + need > OVERDRAFT_BYTES_MAX) {
+                return false;
+            }
+            transaction.overcommit += need;
+        }
+        overcommittedBytes += need;
+        return true;
+    }
+
+    /** Evicts keys for what transactions have overcommitted. */
+    void evictOvercommitted(ShardAccessor access) {
+        if (overcommittedBytes == 0 || access.isInTransaction()) {
+            return;
+        }
+        long need = overcommittedBytes;
+        overcommittedBytes = 0;
+        refresh();
+        try {
+            if (free < 0 && free != NOTHING) {
+                var _ = eviction.freeMemory(need, free + need, 0, 0, access);
+            }
+        } catch (SynapException refused) {
+            // The log is full, or the node does not write any more. The next batch tries again.
+            overcommittedBytes = need;
+        }
+    }
+
+    private long growth(OperationBatch batch, boolean onlyIfAllAbsent, ShardAccessor access) {
+        if (onlyIfAllAbsent && batch.anyKey(access::isPresent)) {
+            return 0;
+        }
+        long growth = 0;
+        for (int i = 0; i < batch.count(); i++) {
+            growth += growth(batch.operation(i), access);
+        }
+        return Math.max(0, growth);
+    }
+
+    private long growth(long operation, ShardAccessor access) {
+        Shard shard = node.shardOf(operation);
+        access.acquire(shard);
+        try {
+            return shard.growth(operation, access.now());
+        } finally {
+            shard.unlock();
+        }
+    }
+
+    private static boolean isOfKeys(long operation) {
+        return OperationType.isOfKeys(EncodedOperation.type(operation));
+    }
+
+    private static long need(long operation) {
+        return switch (EncodedOperation.type(operation)) {
+            case OperationType.DELETE,
+                    OperationType.EXPIRE,
+                    OperationType.FLUSH,
+                    OperationType.ADVANCE,
+                    OperationType.SKIP,
+                    OperationType.ROOM_DELETE,
+                    OperationType.ROOM_TRIM,
+                    OperationType.ROOM_REMOVE,
+                    OperationType.ROOM_SET_ID,
+                    // Pending events of groups have their own limit, and reading must always be possible: where groups
+                    // protect events, nothing else frees memory.
+                    OperationType.SHARED_DELETE,
+                    OperationType.SHARED_CONFIGURE,
+                    OperationType.SHARED_SET_POSITION,
+                    OperationType.SHARED_DELETE_CONSUMER,
+                    OperationType.SHARED_READ,
+                    OperationType.SHARED_REREAD,
+                    OperationType.SHARED_CLAIM,
+                    OperationType.SHARED_AUTO_CLAIM,
+                    OperationType.SHARED_ACK,
+                    OperationType.SHARED_NACK,
+                    OperationType.SHARED_EXTEND,
+                    OperationType.SHARED_REDRIVE,
+                    OperationType.SHARED_CONTROL_REDRIVE,
+                    OperationType.SHARED_PURGE,
+                    OperationType.QUEUE_DELETE,
+                    OperationType.QUEUE_PURGE,
+                    OperationType.QUEUE_RECEIVE,
+                    OperationType.QUEUE_ACK,
+                    OperationType.QUEUE_NACK,
+                    OperationType.QUEUE_REJECT,
+                    OperationType.QUEUE_EXTEND,
+                    OperationType.QUEUE_REDRIVE,
+                    OperationType.QUEUE_BEGIN_REDRIVE,
+                    OperationType.QUEUE_END_REDRIVE,
+                    OperationType.QUEUE_REMOVE,
+                    OperationType.TOPIC_DELETE,
+                    OperationType.TOPIC_GROUP_DELETE,
+                    OperationType.TOPIC_GROUP_LEAVE,
+                    OperationType.TOPIC_GROUP_HEARTBEAT,
+                    OperationType.TOPIC_GROUP_COMMIT,
+                    OperationType.TOPIC_GROUP_RESET,
+                    OperationType.TOPIC_RESUME_SESSIONS,
+                    // Records have their own limit, and an administrator must always be able to withdraw a permission.
+                    OperationType.RECORD_PUT,
+                    OperationType.RECORD_REMOVE -> 0;
+            case OperationType.ROOM_CONFIGURE, OperationType.ROOM_APPEND, OperationType.SHARED_CREATE ->
+                base(operation) + ROOM_OVERHEAD_BYTES;
+            // Two trees, whose pages are not full, have a slot for each item.
+            case OperationType.COLLECTION -> CollectionVerb.of(operation).removes() ? 0 : 4 * base(operation);
+            case OperationType.SET_RANGE ->
+                base(operation) + Math.clamp(EncodedOperation.argument(operation), 0, Integer.MAX_VALUE);
+            case OperationType.QUEUE_PUBLISH ->
+                EncodedOperation.valueLength(operation)
+                        + (long) QueueCodec.messageCount(operation) * MESSAGE_OVERHEAD_BYTES;
+            default -> base(operation);
+        };
+    }
+
+    private static long base(long operation) {
+        return EncodedOperation.keyLength(operation)
+                + (long) EncodedOperation.valueLength(operation)
+                + ENTRY_OVERHEAD_BYTES;
+    }
+}

@@ -1,0 +1,18 @@
+package io.synap.server.core.security;
+
+import java.util.Map;
+
+/** Receives what matters for security: logins, refusals, changes of accounts. Thread-safe; never blocks. */
+public interface AuditLog {
+    /** Keeps nothing. */
+    AuditLog NONE = (type, user, address, details) -> {};
+
+    /**
+     * Records an event.
+     *
+     * @param type such as {@code login.failed}
+     * @param user the name of the client's user; empty if it has none
+     * @param details further fields; they never hold secrets
+     */
+    void record(String type, String user, String address, Map<String, String> details);
+}

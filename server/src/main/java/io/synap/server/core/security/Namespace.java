@@ -1,0 +1,40 @@
+package io.synap.server.core.security;
+
+import io.synap.protocol.operation.StreamOperation.Settings;
+
+/**
+ * The defaults and rules of the rooms and channels whose names start with a prefix. Immutable.
+ *
+ * @param retention the settings of a room that is created without its own
+ */
+public record Namespace(
+        String prefix,
+        Settings retention,
+        Presence presence,
+        Publishers publishers,
+        boolean subscribeHook,
+        boolean publishHook) {
+    /** Whether clients are members of the rooms. */
+    public enum Presence {
+        OFF,
+        ALLOWED,
+        /** Every subscriber joins under the name of its user. */
+        AUTOMATIC
+    }
+
+    /** Which clients with the permission to write may publish, beside backends. */
+    public enum Publishers {
+        EVERYONE,
+        SUBSCRIBERS,
+        BACKENDS
+    }
+
+    /** Whether a grant of this permission is not enough for a client that is no backend. */
+    public boolean guards(Permission permission) {
+        return switch (permission) {
+            case READ -> subscribeHook;
+            case WRITE -> publishHook || publishers != Publishers.EVERYONE;
+            case INSPECT, CONFIGURE, ADMIN -> false;
+        };
+    }
+}

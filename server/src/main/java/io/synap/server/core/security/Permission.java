@@ -1,0 +1,29 @@
+package io.synap.server.core.security;
+
+import java.util.Locale;
+
+/** What a client must be allowed to do to execute a command. */
+public enum Permission {
+    /** List queues, and show their statistics and messages without consuming. {@link #READ} includes it. */
+    INSPECT,
+    /** Read what is stored, or receive what is published. */
+    READ,
+    /** Change values, add messages and events, or publish. */
+    WRITE,
+    /** Create, change and remove queues, rooms, topics and groups. */
+    CONFIGURE,
+    /** Operate the server. Includes the other permissions on the same resource. */
+    ADMIN;
+
+    private final String text = name().toLowerCase(Locale.ROOT);
+
+    /** Whether a client with this permission has the other one too. */
+    boolean includes(Permission other) {
+        return this == other || this == ADMIN || (this == READ && other == INSPECT);
+    }
+
+    /** As it is written in grants. */
+    public String text() {
+        return text;
+    }
+}

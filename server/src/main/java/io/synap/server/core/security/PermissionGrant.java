@@ -1,0 +1,128 @@
+package io.synap.server.core.security;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Permissions on the resources that match a pattern. Immutable.
+ *
+ * @param resource a domain, a colon and a pattern of names as in Redis' KEYS, such as {@code queue:mail-*}; {@code ${user}}
+ *     in the pattern stands for the name of the user; a domain alone, or {@code *}, stands for all names
+ * @param deniesDangerous whether its holder may execute no dangerous command, whatever other grants allow
+ */
+public record PermissionGrant(String resource, Set<Permission> permissions, boolean deniesDangerous) {
+    /** The action for {@link #deniesDangerous}. */
+    public static final String DENY_DANGEROUS = "-@dangerous";
+
+    private static final String ALL = "*";
+    private static final int RESOURCE_CHARS_MAX = 1024;
+
+    public PermissionGrant {
+        // Where inspect is implied it is not stored, because it needs a higher feature level.
+        boolean implied = permissions.contains(Permission.READ) || permissions.contains(Permission.ADMIN);
+        permissions = permissions.stream()
+                .filter(each -> !implied || each != Permission.INSPECT)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    public PermissionGrant(String resource, Set<Permission> permissions) {
+        this(resource, permissions, false);
+    }
+
+    /**
+     * Checks and returns a grant.
+     *
+     * @param actions names of permissions; {@code *} stands for all
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    public static PermissionGrant of(String resource, Collection<String> actions) {
+        if (resource.length() > RESOURCE_CHARS_MAX) {
+            throw invalid("a resource has at most " + RESOURCE_CHARS_MAX + " characters");
+        }
+        Set<PermissionDomain> domains = domains(resource);
+        boolean denies = actions.contains(DENY_DANGEROUS);
+        EnumSet<Permission> permissions = EnumSet.noneOf(Permission.class);
+        for (String action : actions) {
+            permissions.addAll(action.equals(DENY_DANGEROUS) ? List.of() : permissions(action));
+        }
+        if (permissions.isEmpty() && !denies) {
+            throw invalid("a grant needs an action; known are " + known(Permission.values()));
+        }
+        if (denies && !resource.equals(ALL)) {
+            throw invalid(DENY_DANGEROUS + " is only for the resource *");
+        }
+        PermissionGrant grant = new PermissionGrant(resource, permissions, denies);
+        if (grant.permissions.contains(Permission.INSPECT) && !domains.contains(PermissionDomain.QUEUE)) {
+            throw invalid("inspect is only for the resources queue and *");
+        }
+        return grant;
+    }
+
+    private static Collection<Permission> permissions(String action) {
+        if (action.equals(ALL)) {
+            return EnumSet.allOf(Permission.class);
+        }
+        return List.of(Stream.of(Permission.values())
+                .filter(each -> each.text().equals(action.toLowerCase(Locale.ROOT)))
+                .findFirst()
+                .orElseThrow(() ->
+                        invalid("unknown action '" + action + "'; known are " + known(Permission.values()) + ", *")));
+    }
+
+    /** The domains that a resource belongs to: one, or all of them. */
+    private static Set<PermissionDomain> domains(String resource) {
+        int colon = resource.indexOf(':');
+        String domain = colon < 0 ? resource : resource.substring(0, colon);
+        if (resource.equals(ALL)) {
+            return EnumSet.allOf(PermissionDomain.class);
+        }
+        return Stream.of(PermissionDomain.values())
+                .filter(each -> each.text().equals(domain))
+                .findFirst()
+                .map(Set::of)
+                .orElseThrow(
+                        () -> invalid("unknown resource '" + resource + "'; write DOMAIN:PATTERN, where DOMAIN is one"
+                                + " of " + known(PermissionDomain.values()) + ", or *"));
+    }
+
+    /** A replay acts on other hosts, so {@code *} includes it only for an administrator, who can grant it anyway. */
+    Set<PermissionDomain> domains() {
+        return resource.equals(ALL) && !permissions.contains(Permission.ADMIN)
+                ? EnumSet.complementOf(EnumSet.of(PermissionDomain.REPLAY))
+                : domains(resource);
+    }
+
+    /** The pattern of names. */
+    String pattern() {
+        int colon = resource.indexOf(':');
+        return colon < 0 ? ALL : resource.substring(colon + 1);
+    }
+
+    /** The names of its actions, in a stable order. */
+    public List<String> actions() {
+        return Stream.concat(
+                        Stream.of(Permission.values())
+                                .filter(permissions::contains)
+                                .map(Permission::text),
+                        deniesDangerous ? Stream.of(DENY_DANGEROUS) : Stream.empty())
+                .toList();
+    }
+
+    private static String known(Enum<?>[] values) {
+        return Arrays.stream(values)
+                .map(each -> each.name().toLowerCase(Locale.ROOT))
+                .collect(Collectors.joining(", "));
+    }
+
+    private static SynapException invalid(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+}

@@ -1,0 +1,55 @@
+package io.synap.server.core.sentry;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The address and the key of a Sentry project. Immutable. It never shows the key. */
+public final class SentryDsn {
+    /** For messages. */
+    public static final String FORM = "https://KEY@HOST/PROJECT";
+
+    private static final Pattern PARTS =
+            Pattern.compile("(https?://)([\\w.-]+)(?::([\\w.-]*))?@([^\\s@?#]+?)/+([\\w.-]+)/?");
+
+    private final URI endpoint;
+    private final String credentials;
+
+    private SentryDsn(URI endpoint, String credentials) {
+        this.endpoint = endpoint;
+        this.credentials = credentials;
+    }
+
+    /** Empty if the text is no DSN. */
+    public static Optional<SentryDsn> parse(String text) {
+        Matcher parts = PARTS.matcher(text.strip());
+        if (!parts.matches()) {
+            return Optional.empty();
+        }
+        String secret = parts.group(3) == null || parts.group(3).isEmpty() ? "" : ", sentry_secret=" + parts.group(3);
+        try {
+            URI endpoint = new URI(parts.group(1) + parts.group(4) + "/api/" + parts.group(5) + "/envelope/");
+            return endpoint.getHost() == null
+                    ? Optional.empty()
+                    : Optional.of(new SentryDsn(endpoint, "sentry_key=" + parts.group(2) + secret));
+        } catch (URISyntaxException wrong) {
+            return Optional.empty();
+        }
+    }
+
+    URI endpoint() {
+        return endpoint;
+    }
+
+    /** The value of {@code X-Sentry-Auth}. */
+    String authentication(String client) {
+        return "Sentry sentry_version=7, sentry_client=" + client + ", " + credentials;
+    }
+
+    @Override
+    public String toString() {
+        return endpoint.toString();
+    }
+}

@@ -1,0 +1,80 @@
+package io.synap.server.core.sentry;
+
+import ch.qos.logback.classic.spi.IThrowableProxy;
+import ch.qos.logback.classic.spi.StackTraceElementProxy;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.notification.AlertMatch;
+import io.synap.analysis.notification.AlertOrigin;
+import io.synap.analysis.notification.AlertTransition;
+import io.synap.analysis.redaction.TextRedactor;
+import io.synap.analysis.store.SnakeCaseJson;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The payloads of Sentry events. Stateless. They have the server's own words, names of code, and numbers. The arguments
+ * of a log line, the message of an exception and the labels of a custom metric can be data of users, so they are left
+ * out.
+ */
+final class SentryEventPayloads {
+    static final String EXCEPTION = "exception";
+
+    private static final int CAUSES_MAX = 5;
+    private static final int FRAMES_MAX = 50;
+
+    private SentryEventPayloads() {}
+
+    /** @param template the message of a log line, without its arguments */
+    static ObjectNode error(String logger, String template, @Nullable IThrowableProxy thrown) {
+        ObjectNode event = event(logger, "error", template);
+        if (thrown != null) {
+            ArrayNode values = event.putObject(EXCEPTION).putArray("values");
+            // Sentry wants the oldest cause and the oldest frame first.
+            for (IThrowableProxy each = thrown; each != null && values.size() < CAUSES_MAX; each = each.getCause()) {
+                exception(each, values.insertObject(0));
+            }
+        }
+        return event;
+    }
+
+    private static void exception(IThrowableProxy thrown, ObjectNode json) {
+        json.put("type", thrown.getClassName());
+        StackTraceElementProxy[] stack = thrown.getStackTraceElementProxyArray();
+        if (stack.length == 0) {
+            return;
+        }
+        ArrayNode frames = json.putObject("stacktrace").putArray("frames");
+        for (int i = Math.min(stack.length, FRAMES_MAX) - 1; i >= 0; i--) {
+            StackTraceElement frame = stack[i].getStackTraceElement();
+            ObjectNode added = frames.addObject()
+                    .put("module", frame.getClassName())
+                    .put("function", frame.getMethodName())
+                    .put("filename", frame.getFileName())
+                    .put("in_app", frame.getClassName().startsWith(SentryReporter.OWN));
+            if (frame.getLineNumber() > 0) {
+                added.put("lineno", frame.getLineNumber());
+            }
+        }
+    }
+
+    static ObjectNode alert(AlertOrigin rule, AlertTransition change) {
+        ObjectNode event =
+                event("performance", rule.severity().equals("critical") ? "error" : rule.severity(), change.summary());
+        // The summary has numbers, so Sentry would make an issue of each event. A hash does not show the labels.
+        event.putArray("fingerprint").add(SnakeCaseJson.digest(rule.project(), rule.id(), change.labels()));
+        event.putObject("tags").put("project", rule.project()).put("rule", rule.id());
+        event.putObject("extra").put("value", change.value());
+        return event;
+    }
+
+    private static ObjectNode event(String logger, String level, String message) {
+        ObjectNode event =
+                SnakeCaseJson.MAPPER.createObjectNode().put("logger", logger).put("level", level);
+        event.putObject("logentry")
+                .put(
+                        "formatted",
+                        AlertMatch.line(new TextRedactor(TextRedactor.settings(true, Map.of())).apply(message)));
+        return event;
+    }
+}

@@ -1,0 +1,39 @@
+package io.synap.server.core.socket;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.ChannelInputShutdownReadComplete;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
+
+/**
+ * Serves clients that close their side of a connection and still read, as {@code printf … | nc} does. Confined to the
+ * connection's event loop. Such a client may also have disconnected completely, which is only noticed when something is
+ * sent.
+ *
+ * <p>With epoll, such a client only receives what its socket accepts without waiting, some megabytes on the same
+ * machine: Netty 4.2.17 unregisters a socket without events, fails to register it again, and closes the connection.
+ */
+public abstract class HalfCloseHandler extends ChannelInboundHandlerAdapter {
+    /** Sets whether such a handler decides when the connection closes. Without a handler it would stay open. */
+    public static void allow(Channel channel, boolean allowed) {
+        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, allowed);
+    }
+
+    /** Called when the client sends nothing more, more than once with TLS. The connection stays open until it is closed here. */
+    protected abstract void inputEnded();
+
+    @Override
+    public final void userEventTriggered(ChannelHandlerContext context, Object event) {
+        boolean ended = event == ChannelInputShutdownEvent.INSTANCE
+                // With TLS a client can announce the end and keep its socket open.
+                || (event instanceof SslCloseCompletionEvent announced && announced.isSuccess());
+        if (ended) {
+            inputEnded();
+        } else if (event != ChannelInputShutdownReadComplete.INSTANCE) {
+            context.fireUserEventTriggered(event);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Options and helpers of all listening sockets and their event loops. */
+@NullMarked
+package io.synap.server.core.socket;
+
+import org.jspecify.annotations.NullMarked;

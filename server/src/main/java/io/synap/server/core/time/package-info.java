@@ -1,0 +1,5 @@
+/** The time of the state, and its relation to the wall clock. */
+@NullMarked
+package io.synap.server.core.time;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,32 @@
+package io.synap.server.core.tls;
+
+import io.vertx.core.Future;
+import io.vertx.core.net.NetServerOptions;
+import io.vertx.core.net.ServerSSLOptions;
+
+/** Whether a listening socket uses TLS, and with which certificate. Thread-safe. */
+public interface ListenerTls {
+    /** A server whose certificate can be replaced while it listens. */
+    interface Server {
+        Future<Boolean> updateSSLOptions(ServerSSLOptions options, boolean force);
+    }
+
+    /** Without TLS. */
+    ListenerTls NONE = new ListenerTls() {
+        @Override
+        public void secure(NetServerOptions options) {
+            // The socket carries plain text.
+        }
+
+        @Override
+        public void keepCurrent(Server server) {
+            // There is no certificate.
+        }
+    };
+
+    /** Adds TLS to the options of a server that does not listen yet. */
+    void secure(NetServerOptions options);
+
+    /** Gives this server each later certificate. Its open connections continue with the earlier one. */
+    void keepCurrent(Server server);
+}

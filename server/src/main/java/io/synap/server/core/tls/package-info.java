@@ -1,0 +1,9 @@
+/**
+ * TLS for the listening sockets: certificates are read from PEM files, checked, and replaced while the server runs.
+ *
+ * <p>Read {@code TlsKeyMaterial} first, then {@code CertificateReloader}.
+ */
+@NullMarked
+package io.synap.server.core.tls;
+
+import org.jspecify.annotations.NullMarked;

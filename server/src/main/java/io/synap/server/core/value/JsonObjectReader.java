@@ -1,0 +1,307 @@
+package io.synap.server.core.value;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BinaryNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.nio.charset.CharacterCodingException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fields of a JSON object, read by name and type. Thread-safe as long as the node does not change, except for
+ * {@link #tracked} fields, which are confined to one thread. A null field counts as absent, except where any JSON value
+ * is allowed.
+ */
+public final class JsonObjectReader implements RequestParameters {
+    private static final JsonObjectReader NONE = new JsonObjectReader(JsonNodeFactory.instance.objectNode(), null);
+    /** The maximum number of names that {@link #ignored} returns. */
+    private static final int IGNORED_MAX = 16;
+
+    private final JsonNode node;
+    /** The names that were read, with the fields of nested objects; null if reads are not tracked. */
+    private final @Nullable Map<String, List<JsonObjectReader>> read;
+
+    private JsonObjectReader(JsonNode node, @Nullable Map<String, List<JsonObjectReader>> read) {
+        this.node = node;
+        this.read = read;
+    }
+
+    /**
+     * The fields of a node. A node that is null or absent has none.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the node is not an object
+     */
+    public static JsonObjectReader of(@Nullable JsonNode node) {
+        JsonNode object = object(node);
+        return object == null ? NONE : new JsonObjectReader(object, null);
+    }
+
+    /**
+     * As {@link #of}, and {@link #ignored} returns the fields that were never read.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the node is not an object
+     */
+    public static JsonObjectReader tracked(@Nullable JsonNode node) {
+        JsonNode object = object(node);
+        return object == null ? NONE : new JsonObjectReader(object, new HashMap<>());
+    }
+
+    private static @Nullable JsonNode object(@Nullable JsonNode node) {
+        if (node == null || node.isNull() || node.isMissingNode()) {
+            return null;
+        }
+        if (!node.isObject()) {
+            throw invalid("a JSON object is expected");
+        }
+        return node;
+    }
+
+    /** The fields of a nested object, tracked if these are. An absent object has none. */
+    public JsonObjectReader object(String name) {
+        JsonNode value = find(name);
+        if (read == null) {
+            return of(value);
+        }
+        JsonObjectReader fields = tracked(value);
+        read.put(name, List.of(fields));
+        return fields;
+    }
+
+    /**
+     * The fields of an object in a nested list, tracked if these are.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the element is not an object
+     */
+    public JsonObjectReader element(String list, JsonNode element) {
+        if (read == null) {
+            return of(element);
+        }
+        JsonObjectReader fields = tracked(element);
+        List<JsonObjectReader> all = read.getOrDefault(list, List.of());
+        if (all.isEmpty()) {
+            all = new ArrayList<>();
+            read.put(list, all);
+        }
+        all.add(fields);
+        return fields;
+    }
+
+    /** The fields that were never read, with names such as "config.depth" for those of nested objects. */
+    public List<String> ignored() {
+        if (read == null || node.size() == 0) {
+            return List.of();
+        }
+        Set<String> ignored = new LinkedHashSet<>();
+        for (Iterator<String> names = node.fieldNames(); names.hasNext() && ignored.size() < IGNORED_MAX; ) {
+            String name = names.next();
+            List<JsonObjectReader> within = read.get(name);
+            if (within == null) {
+                ignored.add(shorten(name));
+                continue;
+            }
+            for (JsonObjectReader each : within) {
+                each.ignored().forEach(inner -> ignored.add(shorten(name) + "." + inner));
+                if (ignored.size() >= IGNORED_MAX) {
+                    break;
+                }
+            }
+        }
+        return List.copyOf(ignored);
+    }
+
+    /** Rejects fields that are not among these. The error names the first. */
+    public JsonObjectReader only(Set<String> known) {
+        return only(known, _ -> false);
+    }
+
+    /** The same, but it also accepts the names that pass a test. */
+    public JsonObjectReader only(Set<String> known, Predicate<String> others) {
+        known.forEach(this::asked);
+        for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
+            String name = names.next();
+            if (others.test(name)) {
+                asked(name);
+            } else if (!known.contains(name)) {
+                throw invalid("unknown field '" + shorten(name) + "'; known are "
+                        + List.copyOf(known).stream().sorted().toList());
+            }
+        }
+        return this;
+    }
+
+    @Override
+    public JsonObjectReader fields() {
+        return this;
+    }
+
+    /** The names of all fields. */
+    public Iterable<String> names() {
+        return node::fieldNames;
+    }
+
+    private void asked(String name) {
+        if (read != null) {
+            read.putIfAbsent(name, List.of());
+        }
+    }
+
+    @Override
+    public boolean has(String name) {
+        asked(name);
+        return node.hasNonNull(name);
+    }
+
+    /** Any JSON value, including null. The field must exist. */
+    public JsonNode any(String name) {
+        JsonNode value = find(name);
+        if (value == null) {
+            throw invalid("field '" + name + "' is missing");
+        }
+        return value;
+    }
+
+    /** Any JSON value, or null when absent. */
+    public @Nullable JsonNode find(String name) {
+        asked(name);
+        return node.get(name);
+    }
+
+    /** Copies the first of these fields that exists: a string, or bytes. */
+    public void first(NativeByteString target, String... names) {
+        for (String name : names) {
+            if (has(name)) {
+                text(name, target);
+                return;
+            }
+        }
+        throw invalid("field '" + names[0] + "' is missing");
+    }
+
+    /** Copies a field that must exist: a string, or bytes. */
+    public void text(String name, NativeByteString target) {
+        take(any(name), name, target);
+    }
+
+    /** Copies a string, or bytes. Returns false if the field is absent. */
+    public boolean textIfPresent(String name, NativeByteString target) {
+        if (!has(name)) {
+            return false;
+        }
+        take(any(name), name, target);
+        return true;
+    }
+
+    /**
+     * Copies a node that must be a string, or bytes.
+     *
+     * @param name the field's name for the error message
+     */
+    public static void take(JsonNode value, String name, NativeByteString target) {
+        if (value instanceof BinaryNode bytes) {
+            target.set(bytes.binaryValue());
+        } else if (value.isTextual()) {
+            target.set(value.textValue());
+        } else {
+            throw invalid("field '" + name + "' must be a string");
+        }
+    }
+
+    public String text(String name) {
+        String text = textOrNull(name);
+        if (text == null) {
+            throw invalid("field '" + name + "' is missing");
+        }
+        return text;
+    }
+
+    @Override
+    public @Nullable String textOrNull(String name) {
+        if (!has(name)) {
+            return null;
+        }
+        return text(any(name), "field '" + name + "' must be a string");
+    }
+
+    /** A string. Bytes are allowed if they are UTF-8. */
+    private static String text(JsonNode value, String otherwise) {
+        if (value.isTextual()) {
+            return value.textValue();
+        }
+        if (value instanceof BinaryNode bytes) {
+            try {
+                byte[] encoded = bytes.binaryValue();
+                return Utf8.decode(encoded, 0, encoded.length);
+            } catch (CharacterCodingException wrong) {
+                throw invalid(otherwise);
+            }
+        }
+        throw invalid(otherwise);
+    }
+
+    @Override
+    public long integer(String name) {
+        JsonNode value = any(name);
+        if (!value.isIntegralNumber() || !value.canConvertToLong()) {
+            throw invalid("field '" + name + "' must be an integer of 64 bits");
+        }
+        return value.longValue();
+    }
+
+    @Override
+    public boolean flag(String name) {
+        if (!has(name)) {
+            return false;
+        }
+        JsonNode value = any(name);
+        if (!value.isBoolean()) {
+            throw invalid("field '" + name + "' must be true or false");
+        }
+        return value.booleanValue();
+    }
+
+    /** An array of strings. */
+    public List<String> texts(String name, int countMax) {
+        JsonNode array = array(name, countMax);
+        List<String> texts = new ArrayList<>(array.size());
+        for (JsonNode each : array) {
+            texts.add(text(each, "field '" + name + "' must hold strings"));
+        }
+        return texts;
+    }
+
+    /** An array of strings, or one string. */
+    @Override
+    public List<String> list(String name, int countMax) {
+        JsonNode value = any(name);
+        return value.isTextual() ? List.of(value.textValue()) : texts(name, countMax);
+    }
+
+    public JsonNode array(String name, int countMax) {
+        JsonNode value = any(name);
+        if (!value.isArray()) {
+            throw invalid("field '" + name + "' must be an array");
+        }
+        if (value.size() > countMax) {
+            throw invalid("field '" + name + "' holds more than " + countMax + " elements");
+        }
+        return value;
+    }
+
+    public static SynapException invalid(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+
+    /** A client's name for something, short enough for an error message. */
+    public static String shorten(String name) {
+        return name.length() <= 64 ? name : name.substring(0, 64) + "…";
+    }
+}

@@ -1,0 +1,125 @@
+package io.synap.server.core.value;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.RespText;
+
+/**
+ * A reusable byte string in native memory. It holds a key, name or value while a command runs. Confined to its owner. The
+ * address is valid until the content changes.
+ */
+public final class NativeByteString implements NativeRange {
+    private static final int KEPT_BYTES_MAX = 64 * 1024;
+    private final NativeBuffer buffer = new NativeBuffer(1024);
+    private int length;
+
+    @Override
+    public long address() {
+        return buffer.address();
+    }
+
+    @Override
+    public int length() {
+        return length;
+    }
+
+    /** Sets the length and returns the address, where the caller writes the content. */
+    public long reserve(int bytes) {
+        buffer.shrinkTo(Math.max(KEPT_BYTES_MAX, bytes));
+        length = bytes;
+        return buffer.ensure(bytes, 0);
+    }
+
+    public NativeByteString set(byte[] content) {
+        RawMemory.copy(content, 0, reserve(content.length), content.length);
+        return this;
+    }
+
+    /**
+     * Stores a text as UTF-8.
+     *
+     * @throws SynapException INVALID_ARGUMENT when the text contains an unpaired surrogate: UTF-8 cannot encode it, and a
+     *     replacement character would change what the client sent
+     */
+    public NativeByteString set(String text) {
+        long start = reserve(Math.multiplyExact(text.length(), 3));
+        long at = start;
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c < 0x80) {
+                RawMemory.putByte(at++, (byte) c);
+            } else if (c < 0x800) {
+                RawMemory.putByte(at++, (byte) (0xc0 | c >> 6));
+                RawMemory.putByte(at++, (byte) (0x80 | (c & 0x3f)));
+            } else if (Character.isSurrogate(c)) {
+                at = putPair(at, text, i++);
+            } else {
+                RawMemory.putByte(at++, (byte) (0xe0 | c >> 12));
+                RawMemory.putByte(at++, (byte) (0x80 | (c >> 6 & 0x3f)));
+                RawMemory.putByte(at++, (byte) (0x80 | (c & 0x3f)));
+            }
+        }
+        length = (int) (at - start);
+        return this;
+    }
+
+    /**
+     * Stores the percent-decoded bytes of a part of a path. Each character of the path is one byte.
+     *
+     * @throws SynapException INVALID_ARGUMENT when a percent sign is not followed by two hex digits
+     */
+    public NativeByteString setPercentDecoded(String encoded, int from, int to) {
+        long start = reserve((to - from) * 3);
+        long at = start;
+        for (int i = from; i < to; i++) {
+            char c = encoded.charAt(i);
+            if (c == '%') {
+                RawMemory.putByte(at++, (byte) octet(encoded, i, to));
+                i += 2;
+            } else {
+                RawMemory.putByte(at++, (byte) c);
+            }
+        }
+        length = (int) (at - start);
+        return this;
+    }
+
+    /** Decodes the octet whose percent sign is at this index. */
+    public static int octet(String encoded, int at, int end) {
+        int high = at + 2 < end ? Character.digit(encoded.charAt(at + 1), 16) : -1;
+        int low = at + 2 < end ? Character.digit(encoded.charAt(at + 2), 16) : -1;
+        if (high < 0 || low < 0) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT, "a percent sign must be followed by two hexadecimal digits");
+        }
+        return high << 4 | low;
+    }
+
+    /**
+     * Parses the content, a part of a path, as an integer.
+     *
+     * @param name the parameter's name for the error message
+     * @throws SynapException INVALID_ARGUMENT when it is not a 64-bit integer
+     */
+    public long integer(String name) {
+        if (!RespText.isLong(address(), length())) {
+            throw JsonObjectReader.invalid("'" + name + "' in the path must be an integer");
+        }
+        return RespText.toLong(address(), length());
+    }
+
+    private static long putPair(long target, String text, int at) {
+        int point = text.codePointAt(at);
+        if (point < Character.MIN_SUPPLEMENTARY_CODE_POINT) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the text contains an unpaired surrogate");
+        }
+        RawMemory.putByte(target, (byte) (0xf0 | point >> 18));
+        RawMemory.putByte(target + 1, (byte) (0x80 | (point >> 12 & 0x3f)));
+        RawMemory.putByte(target + 2, (byte) (0x80 | (point >> 6 & 0x3f)));
+        RawMemory.putByte(target + 3, (byte) (0x80 | (point & 0x3f)));
+        return target + 4;
+    }
+}

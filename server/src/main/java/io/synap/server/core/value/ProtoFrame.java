@@ -1,0 +1,64 @@
+package io.synap.server.core.value;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.SessionId;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A client's frame. Confined to one thread at a time.
+ *
+ * @param requests in the order of the frame
+ * @param session NONE if the frame has none
+ * @param answeredBelow the client has the replies to all requests of the session with a lower number; 0 if unknown
+ */
+public record ProtoFrame(List<ProtoRequest> requests, SessionId session, long answeredBelow) {
+    /** The maximum number of requests in a frame. It limits the memory of requests that are almost empty. */
+    public static final int REQUESTS_MAX = 10_000;
+
+    /** Larger frames are read on a worker thread, which also parses their arguments. */
+    private static final int READ_LATER_BYTES_MAX = 256 * 1024;
+
+    /**
+     * Reads a frame. The arguments of a request are parsed when they are needed.
+     *
+     * @param frame must not change while the requests are in use
+     * @throws SynapException MALFORMED
+     */
+    static ProtoFrame read(byte[] frame, DecodedStringCache cache) {
+        List<ProtoRequest> requests = new ArrayList<>();
+        SessionId session = SessionId.NONE;
+        long answeredBelow = 0;
+        ProtoReader in = new ProtoReader(frame, 0, frame.length);
+        while (in.hasMore()) {
+            int tag = in.tag();
+            if (tag == ProtoTags.FRAME_REQUEST) {
+                if (requests.size() == REQUESTS_MAX) {
+                    throw ProtoReader.malformed("it has more than " + REQUESTS_MAX + " requests");
+                }
+                int outer = in.enter(in.length());
+                int begin = in.position();
+                in.leave(outer);
+                requests.add(new ProtoRequest(frame, begin, in.position(), cache));
+            } else if (tag == ProtoTags.FRAME_SESSION) {
+                session = session(in.octets());
+            } else if (tag == ProtoTags.FRAME_ANSWERED_BELOW) {
+                answeredBelow = in.varint();
+            } else {
+                in.skip(tag);
+            }
+        }
+        if (frame.length > READ_LATER_BYTES_MAX) {
+            requests.forEach(ProtoRequest::readAhead);
+        }
+        return new ProtoFrame(requests, session, answeredBelow);
+    }
+
+    private static SessionId session(byte[] id) {
+        SessionId session = id.length == SessionId.BYTES ? SessionId.of(id) : SessionId.NONE;
+        if (id.length > 0 && session.isNone()) {
+            throw ProtoReader.malformed("a session has 16 bytes, not all of them 0");
+        }
+        return session;
+    }
+}

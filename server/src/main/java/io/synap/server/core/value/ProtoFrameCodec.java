@@ -1,0 +1,149 @@
+package io.synap.server.core.value;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.SessionId;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the frames of clients, and writes replies and events as parts of a frame. Concatenated parts are one frame.
+ * Thread-safe.
+ */
+public final class ProtoFrameCodec {
+    private static final int SUCCESS_BYTES = 2;
+
+    private final DecodedStringCache cache = new DecodedStringCache();
+
+    /**
+     * Reads a frame. The arguments of a request are parsed when they are needed.
+     *
+     * @param frame must not change while the requests are in use
+     * @throws SynapException MALFORMED
+     */
+    public ProtoFrame read(byte[] frame) {
+        return ProtoFrame.read(frame, cache);
+    }
+
+    /** Estimates the heap memory of a frame's parsed arguments. */
+    public static long heapBytes(byte[] frame) {
+        return ProtoHeapEstimate.of(frame);
+    }
+
+    /**
+     * Parses the arguments of a request without a frame.
+     *
+     * @param entries repeated {@code Request.payload}, in the first {@code length} bytes; the caller may reuse the
+     *     array
+     * @throws SynapException MALFORMED
+     */
+    public JsonObjectReader arguments(byte[] entries, int length) {
+        return JsonObjectReader.of(new ProtoArgumentParser(new ProtoReader(entries, 0, length), cache).payload());
+    }
+
+    /** A client's frame with only this request. */
+    public static byte[] frameOf(ProtoRequest request, SessionId session, long answeredBelow) {
+        ByteBuf frame = Unpooled.buffer();
+        if (request.number() != 0 && !session.isNone()) {
+            field(frame, ProtoTags.FRAME_SESSION, session.toArray());
+            varint(frame.writeByte(ProtoTags.FRAME_ANSWERED_BELOW), answeredBelow);
+        }
+        field(frame, ProtoTags.FRAME_REQUEST, request.encoded());
+        return ByteBufUtil.getBytes(frame);
+    }
+
+    /** Writes what precedes the payload of a successful reply. */
+    static void answerHead(ByteBuf target, long id, int payloadBytes) {
+        int idBytes = id == 0 ? 0 : 1 + ProtoResultEncoder.varintBytes(id);
+        message(target, ProtoTags.MESSAGE_ANSWER, Math.addExact(idBytes + SUCCESS_BYTES, payloadBytes));
+        if (id != 0) {
+            target.writeByte(ProtoTags.ANSWER_ID);
+            varint(target, id);
+        }
+        target.writeByte(ProtoTags.ANSWER_SUCCESS);
+        target.writeByte(1);
+    }
+
+    /** The length of a successful reply with its head. */
+    static int answerBytes(long id, int payloadBytes) {
+        int idBytes = id == 0 ? 0 : 1 + ProtoResultEncoder.varintBytes(id);
+        return fieldBytes(fieldBytes(Math.addExact(idBytes + SUCCESS_BYTES, payloadBytes)));
+    }
+
+    /** Writes an error reply. */
+    static void failure(ByteBuf target, long id, String code, String error) {
+        byte[] codeText = code.getBytes(StandardCharsets.UTF_8);
+        byte[] errorText = error.getBytes(StandardCharsets.UTF_8);
+        int idBytes = id == 0 ? 0 : 1 + ProtoResultEncoder.varintBytes(id);
+        message(target, ProtoTags.MESSAGE_ANSWER, idBytes + fieldBytes(codeText.length) + fieldBytes(errorText.length));
+        if (id != 0) {
+            target.writeByte(ProtoTags.ANSWER_ID);
+            varint(target, id);
+        }
+        field(target, ProtoTags.ANSWER_CODE, codeText);
+        field(target, ProtoTags.ANSWER_ERROR, errorText);
+    }
+
+    /** The common start of all events of one subscription; empty if it has no name. */
+    public static byte[] eventHead(@Nullable String subscription) {
+        if (subscription == null) {
+            return new byte[0];
+        }
+        byte[] name = subscription.getBytes(StandardCharsets.UTF_8);
+        ByteBuf head = Unpooled.buffer(fieldBytes(name.length));
+        field(head, ProtoTags.EVENT_SUBSCRIPTION, name);
+        return ByteBufUtil.getBytes(head);
+    }
+
+    /** How many bytes {@link #event(ByteBuf, byte[], byte[])} writes. */
+    public static int eventBytes(byte[] head, byte[] event) {
+        return fieldBytes(fieldBytes(Math.addExact(head.length, event.length)));
+    }
+
+    /** Writes an event of a subscription. */
+    public static void event(ByteBuf target, byte[] head, byte[] event) {
+        message(target, ProtoTags.MESSAGE_EVENT, Math.addExact(head.length, event.length));
+        target.writeBytes(head).writeBytes(event);
+    }
+
+    /** An event without the name of its subscription, so that all subscriptions can share it. */
+    public static byte[] event(String type, @Nullable String cursor, ProtoResultEncoder members) {
+        byte[] typeText = type.getBytes(StandardCharsets.UTF_8);
+        byte[] cursorText = cursor == null ? new byte[0] : cursor.getBytes(StandardCharsets.UTF_8);
+        ByteBuf event = Unpooled.buffer(fieldBytes(typeText.length) + fieldBytes(cursorText.length) + members.size());
+        field(event, ProtoTags.EVENT_TYPE, typeText);
+        if (cursor != null) {
+            field(event, ProtoTags.EVENT_CURSOR, cursorText);
+        }
+        members.copyTo(event);
+        return ByteBufUtil.getBytes(event);
+    }
+
+    private static void message(ByteBuf target, int body, int length) {
+        target.writeByte(ProtoTags.FRAME_MESSAGE);
+        varint(target, fieldBytes(length));
+        target.writeByte(body);
+        varint(target, length);
+    }
+
+    private static int fieldBytes(int length) {
+        return Math.addExact(1 + ProtoResultEncoder.varintBytes(length), length);
+    }
+
+    private static void field(ByteBuf target, int tag, byte[] content) {
+        target.writeByte(tag);
+        varint(target, content.length);
+        target.writeBytes(content);
+    }
+
+    private static void varint(ByteBuf target, long value) {
+        long rest = value;
+        while ((rest & ~0x7fL) != 0) {
+            target.writeByte((int) (rest | 0x80));
+            rest >>>= 7;
+        }
+        target.writeByte((int) rest);
+    }
+}

@@ -1,0 +1,80 @@
+package io.synap.server.core.value;
+
+import io.synap.protocol.error.SynapException;
+
+/** Estimates the heap memory of a frame's parsed arguments. Confined to its owner. */
+final class ProtoHeapEstimate {
+    /** Larger than the nesting depth that the parser allows. */
+    private static final int DEPTH_MAX = 100;
+
+    private static final int ENTRY_BYTES = 90;
+    private static final int VALUE_BYTES = 24;
+    private static final int TEXT_BYTES = 60;
+    private static final int CONTAINER_BYTES = 130;
+
+    private final ProtoReader in;
+    private long bytes;
+    private int depth;
+
+    private ProtoHeapEstimate(byte[] frame) {
+        this.in = new ProtoReader(frame, 0, frame.length);
+        this.bytes = frame.length;
+    }
+
+    /** The estimate for a frame. If the frame is malformed, the estimate covers the part before the error. */
+    static long of(byte[] frame) {
+        ProtoHeapEstimate meter = new ProtoHeapEstimate(frame);
+        try {
+            while (meter.in.hasMore()) {
+                int tag = meter.in.tag();
+                if (tag == ProtoTags.FRAME_REQUEST) {
+                    meter.fields(ProtoTags.REQUEST_PAYLOAD, true);
+                } else {
+                    meter.in.skip(tag);
+                }
+            }
+        } catch (SynapException malformed) {
+            return meter.bytes;
+        }
+        return meter.bytes;
+    }
+
+    /** Scans a message whose fields with this tag are map entries or values. */
+    private void fields(int wanted, boolean entries) {
+        int outer = in.enter(in.length());
+        while (in.hasMore()) {
+            int tag = in.tag();
+            if (tag != wanted) {
+                in.skip(tag);
+            } else if (entries) {
+                bytes += ENTRY_BYTES;
+                fields(ProtoTags.VALUE, false);
+            } else {
+                value();
+            }
+        }
+        in.leave(outer);
+    }
+
+    private void value() {
+        if (++depth > DEPTH_MAX) {
+            throw ProtoReader.malformed("it is nested too deep");
+        }
+        bytes += VALUE_BYTES;
+        int outer = in.enter(in.length());
+        while (in.hasMore()) {
+            int tag = in.tag();
+            if (tag == ProtoTags.OBJECT || tag == ProtoTags.LIST) {
+                bytes += CONTAINER_BYTES;
+                fields(ProtoTags.ELEMENT, tag == ProtoTags.OBJECT);
+            } else if (tag == ProtoTags.JSON) {
+                bytes += JsonHeapEstimate.bytesOf(in.octets());
+            } else {
+                bytes += tag == ProtoTags.TEXT || tag == ProtoTags.OCTETS ? TEXT_BYTES : 0;
+                in.skip(tag);
+            }
+        }
+        in.leave(outer);
+        depth--;
+    }
+}

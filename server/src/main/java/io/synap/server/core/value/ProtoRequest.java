@@ -1,0 +1,132 @@
+package io.synap.server.core.value;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.protocol.error.SynapException;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** One request of a frame. Its arguments are parsed when they are needed. Confined to one thread at a time. */
+public final class ProtoRequest {
+    private final byte[] frame;
+    private final int from;
+    private final int to;
+    private final DecodedStringCache cache;
+    private final long id;
+    private final String command;
+    private final long number;
+    private final @Nullable String traceparent;
+    private final @Nullable String durability;
+    private final long replicas;
+    private final long replicasTimeoutMillis;
+    private @Nullable JsonObjectReader payload;
+
+    ProtoRequest(byte[] frame, int from, int to, DecodedStringCache cache) {
+        this.frame = frame;
+        this.from = from;
+        this.to = to;
+        this.cache = cache;
+        ProtoReader in = new ProtoReader(frame, from, to);
+        long ownId = 0;
+        long inSession = 0;
+        String name = "";
+        String trace = null;
+        String asked = null;
+        long copies = 0;
+        long timeout = 0;
+        while (in.hasMore()) {
+            int tag = in.tag();
+            if (tag == ProtoTags.REQUEST_ID) {
+                ownId = in.varint();
+            } else if (tag == ProtoTags.REQUEST_COMMAND) {
+                name = in.text(cache);
+            } else if (tag == ProtoTags.REQUEST_NUMBER) {
+                inSession = in.varint();
+            } else if (tag == ProtoTags.REQUEST_TRACEPARENT) {
+                trace = in.text();
+            } else if (tag == ProtoTags.REQUEST_DURABILITY) {
+                asked = in.text(cache);
+            } else if (tag == ProtoTags.REQUEST_REPLICAS) {
+                copies = in.varint();
+            } else if (tag == ProtoTags.REQUEST_REPLICAS_TIMEOUT) {
+                timeout = in.varint();
+            } else {
+                in.skip(tag);
+            }
+        }
+        id = ownId;
+        number = inSession;
+        command = name;
+        traceparent = trace;
+        durability = asked;
+        replicas = copies;
+        replicasTimeoutMillis = timeout;
+    }
+
+    /** What must be certain about its writes before it is answered: {@code fsync} or {@code default}; null if it says nothing. */
+    public @Nullable String durability() {
+        return durability;
+    }
+
+    /** The number of replicas that must have its writes before it is answered. */
+    public long replicas() {
+        return replicas;
+    }
+
+    /** How long the answer waits for them; 0 if the request does not say it. */
+    public long replicasTimeoutMillis() {
+        return replicasTimeoutMillis;
+    }
+
+    /** Parses the arguments of a large frame now, on a worker thread, so that the event loop does not have to. */
+    void readAhead() {
+        try {
+            payload = JsonObjectReader.of(tree());
+        } catch (SynapException malformed) {
+            // The event loop parses the arguments again, and the client receives the error then.
+            payload = null;
+        }
+    }
+
+    /** The client's id for the request; 0 if there is none. */
+    public long id() {
+        return id;
+    }
+
+    /** The number in the session; 0 if there is none. */
+    public long number() {
+        return number;
+    }
+
+    /** The trace context; null if there is none. */
+    public @Nullable String traceparent() {
+        return traceparent;
+    }
+
+    /** The command's name; empty if there is none. */
+    public String command() {
+        return command;
+    }
+
+    /**
+     * The arguments.
+     *
+     * @throws SynapException MALFORMED
+     */
+    public JsonObjectReader payload() {
+        JsonObjectReader read = payload;
+        if (read == null) {
+            read = JsonObjectReader.of(tree());
+            payload = read;
+        }
+        return read;
+    }
+
+    /** The request as the client has encoded it. */
+    byte[] encoded() {
+        return Arrays.copyOfRange(frame, from, to);
+    }
+
+    ObjectNode tree() {
+        return new ProtoArgumentParser(new ProtoReader(frame, from, to), cache).payload();
+    }
+}

@@ -1,0 +1,133 @@
+package io.synap.server.core.value;
+
+import io.synap.protocol.memory.RawMemory;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Validates UTF-8. Stateless: to check a text in slices, the caller passes the state from one slice to the next.
+ *
+ * <p>As strict as RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF.
+ */
+public final class Utf8 {
+    /** The text is empty or ends with a complete character. */
+    public static final int ACCEPT = 0;
+
+    public static final int REJECT = -1;
+    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final long HIGH_BITS = 0x8080808080808080L;
+
+    private static final char REPLACEMENT = '\ufffd';
+
+    private Utf8() {}
+
+    /**
+     * Decodes a text strictly.
+     *
+     * @throws CharacterCodingException if it is not UTF-8
+     */
+    static String decode(byte[] bytes, int from, int length) throws CharacterCodingException {
+        String text = new String(bytes, from, length, StandardCharsets.UTF_8);
+        if (text.indexOf(REPLACEMENT) < 0) {
+            return text;
+        }
+        // The client sent this character, or it replaces invalid bytes.
+        return StandardCharsets.UTF_8
+                .newDecoder()
+                .decode(ByteBuffer.wrap(bytes, from, length))
+                .toString();
+    }
+
+    public static boolean isValid(long address, int length) {
+        return check(ACCEPT, address, length) == ACCEPT;
+    }
+
+    /**
+     * Checks a slice. Returns the state for the next one: {@link #ACCEPT}, {@link #REJECT}, or a state within a
+     * character, which holds the number of missing bytes and the valid range of the next one.
+     */
+    public static int check(int state, long address, int length) {
+        int now = state;
+        int i = 0;
+        while (i < length && now != REJECT) {
+            if (now == ACCEPT) {
+                i = skipAscii(address, i, length);
+                if (i < length) {
+                    now = lead(RawMemory.getUnsignedByte(address + i++));
+                }
+            } else {
+                now = follow(now, RawMemory.getUnsignedByte(address + i++));
+            }
+        }
+        return now;
+    }
+
+    /** As {@link #check(int, long, int)}, for bytes on the heap. */
+    public static int check(int state, byte[] bytes, int from, int to) {
+        int now = state;
+        int i = from;
+        while (i < to && now != REJECT) {
+            if (now == ACCEPT) {
+                while (i + 8 <= to && ((long) LONG.get(bytes, i) & HIGH_BITS) == 0) {
+                    i += 8;
+                }
+                while (i < to && bytes[i] >= 0) {
+                    i++;
+                }
+                if (i < to) {
+                    now = lead(bytes[i++] & 0xff);
+                }
+            } else {
+                now = follow(now, bytes[i++] & 0xff);
+            }
+        }
+        return now;
+    }
+
+    private static int skipAscii(long address, int from, int length) {
+        int i = from;
+        while (i + 8 <= length && (RawMemory.getLong(address + i) & HIGH_BITS) == 0) {
+            i += 8;
+        }
+        while (i < length && RawMemory.getByte(address + i) >= 0) {
+            i++;
+        }
+        return i;
+    }
+
+    private static int lead(int octet) {
+        return switch (octet) {
+            case 0xe0 -> state(2, 0xa0, 0xbf);
+            case 0xed -> state(2, 0x80, 0x9f);
+            case 0xf0 -> state(3, 0x90, 0xbf);
+            case 0xf4 -> state(3, 0x80, 0x8f);
+            default -> {
+                if (octet >= 0xc2 && octet <= 0xdf) {
+                    yield state(1, 0x80, 0xbf);
+                }
+                if (octet >= 0xe1 && octet <= 0xef) {
+                    yield state(2, 0x80, 0xbf);
+                }
+                yield octet >= 0xf1 && octet <= 0xf3 ? state(3, 0x80, 0xbf) : REJECT;
+            }
+        };
+    }
+
+    private static int follow(int state, int octet) {
+        int low = state >>> 8 & 0xff;
+        int high = state & 0xff;
+        if (octet < low || octet > high) {
+            return REJECT;
+        }
+        int left = (state >>> 16) - 1;
+        return left == 0 ? ACCEPT : state(left, 0x80, 0xbf);
+    }
+
+    private static int state(int left, int low, int high) {
+        return left << 16 | low << 8 | high;
+    }
+}

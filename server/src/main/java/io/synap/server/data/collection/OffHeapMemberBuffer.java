@@ -1,0 +1,216 @@
+package io.synap.server.data.collection;
+
+import io.synap.engine.memory.KeyHash;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeHeap;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.core.limit.TransactionSizeLimit;
+import java.security.SecureRandom;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The byte strings that a command has collected, in order and outside the heap. Confined to its owner, which must close it. All instances
+ * together have a limit.
+ */
+public final class OffHeapMemberBuffer implements AutoCloseable {
+    private static final AtomicLong BYTES_MAX = new AtomicLong(2 * TransactionSizeLimit.DEFAULT.bytesMax());
+    private static final AtomicLong USED = new AtomicLong();
+    private static final long SEED = new SecureRandom().nextLong();
+    private static final int BYTES_MIN = 512;
+
+    /** Each member is an i32 length and the bytes. */
+    private long data;
+
+    private long capacity;
+    private long end;
+    private int size;
+    /** Open addressing. A slot has a member's hash in its upper half, and the position of its bytes in the lower one; 0 if it is free. */
+    private long table;
+
+    private int slots;
+
+    /** Raises the limit of the process to twice this size of a result. */
+    public static void allow(long resultBytes) {
+        BYTES_MAX.accumulateAndGet(2 * resultBytes, Math::max);
+    }
+
+    public int size() {
+        return size;
+    }
+
+    /** @throws SynapException LIMIT_REACHED */
+    public void add(long address, int length) {
+        RawMemory.copy(address, append(length), length);
+    }
+
+    /** As {@link #add}; returns where the caller writes the bytes. */
+    public long append(int length) {
+        long needed = end + Integer.BYTES + length;
+        if (needed > capacity) {
+            long grown = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
+            data = resize(data, capacity, grown);
+            capacity = grown;
+        }
+        RawMemory.putInt(data + end, length);
+        end = needed;
+        size++;
+        return data + end - length;
+    }
+
+    /** As {@link #add}, unless this method has added an equal one; returns whether it is added. */
+    public boolean addIfAbsent(long address, int length) {
+        if (size >= slots / 4 * 3) {
+            growTable();
+        }
+        int hash = (int) KeyHash.hash(address, length, SEED);
+        long slot = slot(hash, address, length);
+        if (RawMemory.getLong(slot) != 0) {
+            return false;
+        }
+        add(address, length);
+        RawMemory.putLong(slot, (long) hash << Integer.SIZE | (end - length));
+        return true;
+    }
+
+    /** Whether {@link #addIfAbsent} has added it. */
+    public boolean contains(long address, int length) {
+        return find(address, length) != 0;
+    }
+
+    /** The address of the equal member that {@link #addIfAbsent} has added; 0 if there is none. */
+    public long find(long address, int length) {
+        long held =
+                slots == 0 ? 0 : RawMemory.getLong(slot((int) KeyHash.hash(address, length, SEED), address, length));
+        return held == 0 ? 0 : data + (int) held;
+    }
+
+    /** The slot with the member, or the free one for it. The length -1 finds a free one. */
+    private long slot(int hash, long address, int length) {
+        for (int index = hash; ; index++) {
+            long slot = table + (long) Long.BYTES * (index & (slots - 1));
+            long held = RawMemory.getLong(slot);
+            long member = data + (int) held;
+            if (held == 0
+                    || ((int) (held >> Integer.SIZE) == hash
+                            && length >= 0
+                            && length(member) == length
+                            && RawMemory.same(member, address, length))) {
+                return slot;
+            }
+        }
+    }
+
+    private void growTable() {
+        long old = table;
+        long oldBytes = (long) Long.BYTES * slots;
+        long bytes = Math.max(BYTES_MIN, 2 * oldBytes);
+        table = allocate(bytes);
+        slots = (int) (bytes / Long.BYTES);
+        for (long at = old; at < old + oldBytes; at += Long.BYTES) {
+            long held = RawMemory.getLong(at);
+            if (held != 0) {
+                RawMemory.putLong(slot((int) (held >> Integer.SIZE), 0, -1), held);
+            }
+        }
+        free(old, oldBytes);
+    }
+
+    /** The address of the first member; valid until the next one is added. */
+    public long first() {
+        return data + Integer.BYTES;
+    }
+
+    public static int length(long member) {
+        return RawMemory.getInt(member - Integer.BYTES);
+    }
+
+    public static long next(long member) {
+        return member + length(member) + Integer.BYTES;
+    }
+
+    /** Memory that counts towards the limit until it is given to {@link #free}. */
+    public static long allocate(long bytes) {
+        reserve(bytes);
+        return NativeHeap.allocate(bytes);
+    }
+
+    /** Enlarges memory of {@link #allocate}, or none; returns its address. */
+    static long resize(long address, long bytes, long grown) {
+        reserve(grown - bytes);
+        return NativeHeap.resize(bytes == 0 ? 0 : address, grown);
+    }
+
+    private static void reserve(long bytes) {
+        if (USED.addAndGet(bytes) > BYTES_MAX.get()) {
+            USED.addAndGet(-bytes);
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "the results of running commands would take more than " + (BYTES_MAX.get() >> 20)
+                            + " MiB (twice limits.transaction_bytes_max)");
+        }
+    }
+
+    public static void free(long address, long bytes) {
+        if (bytes > 0) {
+            NativeHeap.free(address);
+            USED.addAndGet(-bytes);
+        }
+    }
+
+    /** Frees the memory, and leaves it empty. */
+    @Override
+    public void close() {
+        free(data, capacity);
+        free(table, (long) Long.BYTES * slots);
+        capacity = 0;
+        end = 0;
+        size = 0;
+        slots = 0;
+    }
+
+    /** Ends a reply with all members, and closes this. */
+    public void stream(RespCommandRequest request, Format format) {
+        Rest rest = new Rest(this, format);
+        if (end > RangeReplyWriter.LOCKED_BYTES_MAX) {
+            request.stream(rest);
+        } else {
+            rest.writeAll(request.reply());
+        }
+    }
+
+    /** Writes a member to a reply. */
+    @FunctionalInterface
+    public interface Format {
+        void write(RespReplyWriter reply, long address, int length);
+    }
+
+    private static final class Rest implements StreamedReplyElements {
+        private final OffHeapMemberBuffer members;
+        private final Format format;
+        private long member;
+        private int written;
+
+        Rest(OffHeapMemberBuffer members, Format format) {
+            this.members = members;
+            this.format = format;
+            this.member = members.first();
+        }
+
+        @Override
+        public boolean writeNext(RespReplyWriter reply) {
+            if (written == members.size) {
+                return false;
+            }
+            format.write(reply, member, length(member));
+            member = next(member);
+            written++;
+            return true;
+        }
+
+        @Override
+        public void close() {
+            members.close();
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.synap.server.data.collection;
+
+import static io.synap.server.data.collection.CollectionAccessor.find;
+import static io.synap.server.data.collection.CollectionAccessor.locked;
+import static io.synap.server.data.collection.CollectionAccessor.write;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.engine.kv.DecimalText;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.operation.ValueType;
+import io.synap.protocol.resp.RespText;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.notify.KeyspaceEventType;
+import java.math.BigDecimal;
+import org.jspecify.annotations.Nullable;
+
+/** The commands on hashes, except those for field TTLs. Confined to one event loop. */
+final class RespHashCommands {
+    private static final ValueType HASH = ValueType.HASH;
+
+    private final CollectionAccessor keys;
+    private final NativeByteString number = new NativeByteString();
+
+    RespHashCommands(CollectionAccessor keys) {
+        this.keys = keys;
+    }
+
+    void register(RespCollectionCommands.Table table) {
+        table.add("HSET", request -> request.reply().integer(set(request, 0)));
+        table.add("HSETNX", request -> request.reply().integer(set(request, CollectionOperationWriter.IF_ABSENT)));
+        table.add("HMSET", request -> {
+            set(request, 0);
+            request.reply().ok();
+        });
+        table.add("HDEL", request -> keys.remove(request, HASH, KeyspaceEventType.HDEL));
+        table.add("HINCRBY", locked(1, this::increment));
+        table.add("HINCRBYFLOAT", locked(1, this::incrementFloat));
+        table.add("HGET", locked(1, request -> value(request, read(request), 2)));
+        table.add("HMGET", locked(1, this::values));
+        table.add("HEXISTS", locked(1, request -> request.reply().integer(find(request, read(request), 2))));
+        table.add("HSTRLEN", locked(1, this::length));
+        table.add(
+                "HLEN",
+                locked(1, request -> request.reply().integer(read(request).size())));
+        table.add("HGETALL", locked(1, this::all));
+        table.add("HKEYS", locked(1, request -> each(request, ItemReplyFormat.MEMBER)));
+        table.add("HVALS", locked(1, request -> each(request, ItemReplyFormat.VALUE)));
+        table.add(
+                "HRANDFIELD",
+                locked(
+                        1,
+                        request -> RespRandomMemberCommand.execute(
+                                keys, request, HASH, "WITHVALUES", ItemReplyFormat.FIELD_AND_VALUE)));
+        table.add(
+                "HSCAN",
+                locked(
+                        1,
+                        request -> RespCollectionScanCommand.execute(
+                                keys, request, HASH, "NOVALUES", ItemReplyFormat.FIELD_AND_VALUE)));
+    }
+
+    private CollectionCursor read(RespCommandRequest request) {
+        return keys.read(request, 1, HASH);
+    }
+
+    private long set(RespCommandRequest request, int options) {
+        if (request.count() % 2 != 0) {
+            throw request.arity();
+        }
+        CollectionOperationWriter writer = keys.writer().put(HASH, request.key(1), request.length(1), options);
+        return write(request, KeyspaceEventType.HSET, pairs(request, 2, writer)).number();
+    }
+
+    /** Adds the fields and values from an argument on, and ends the operation. */
+    static long pairs(RespCommandRequest request, int first, CollectionOperationWriter writer) {
+        for (int i = first; i < request.count(); i += 2) {
+            writer.member(request.address(i), request.length(i)).value(request.address(i + 1), request.length(i + 1));
+        }
+        return writer.end();
+    }
+
+    /** Writes the value of the field in an argument, or null. */
+    private static void value(RespCommandRequest request, CollectionCursor hash, int field) {
+        if (find(request, hash, field)) {
+            ItemReplyFormat.VALUE.write(hash, request.reply());
+        } else {
+            request.reply().nullBulk();
+        }
+    }
+
+    private void values(RespCommandRequest request) {
+        CollectionCursor hash = read(request);
+        request.reply().array(request.count() - 2);
+        for (int i = 2; i < request.count(); i++) {
+            value(request, hash, i);
+        }
+    }
+
+    private void length(RespCommandRequest request) {
+        CollectionCursor hash = read(request);
+        request.reply().integer(find(request, hash, 2) ? hash.valueLength() : 0);
+    }
+
+    private void all(RespCommandRequest request) {
+        CollectionCursor hash = read(request);
+        request.reply().map(Math.toIntExact(hash.size()));
+        RangeReplyWriter.replyAll(request, hash, ItemReplyFormat.FIELD_AND_VALUE);
+    }
+
+    private void each(RespCommandRequest request, ItemReplyFormat format) {
+        CollectionCursor hash = read(request);
+        request.reply().array(Math.toIntExact(hash.size()));
+        RangeReplyWriter.replyAll(request, hash, format);
+    }
+
+    private void increment(RespCommandRequest request) {
+        long delta = request.integer(3);
+        CollectionCursor hash = keys.open(request, 1, HASH);
+        boolean exists = find(request, hash, 2);
+        if (exists && !RespText.isLong(hash.value(), hash.valueLength())) {
+            throw new SynapException(ErrorCode.NOT_INTEGER, "hash value is not an integer");
+        }
+        long base = exists ? RespText.toLong(hash.value(), hash.valueLength()) : 0;
+        long sum = base + delta;
+        if (((base ^ sum) & (delta ^ sum)) < 0) {
+            throw new SynapException(ErrorCode.OVERFLOW);
+        }
+        RespText.putLong(number.reserve(RespText.length(sum)), sum);
+        putNumber(request, KeyspaceEventType.HINCRBY);
+        request.reply().integer(sum);
+    }
+
+    private void incrementFloat(RespCommandRequest request) {
+        String text = DecimalText.text(request.address(3), request.length(3));
+        BigDecimal delta = DecimalText.decimal(text);
+        if (delta == null) {
+            throw DecimalText.isInfinity(text)
+                    ? new SynapException(ErrorCode.NAN_OR_INFINITY, "value is NaN or Infinity")
+                    : new SynapException(ErrorCode.NOT_FLOAT);
+        }
+        CollectionCursor hash = keys.open(request, 1, HASH);
+        String stored = find(request, hash, 2) ? DecimalText.text(hash.value(), hash.valueLength()) : "0";
+        BigDecimal base = DecimalText.decimal(stored);
+        if (base == null && !DecimalText.isInfinity(stored)) {
+            throw new SynapException(ErrorCode.NOT_FLOAT, "hash value is not a float");
+        }
+        byte @Nullable [] sum = base == null ? null : DecimalText.sum(base, delta);
+        if (sum == null) {
+            throw new SynapException(ErrorCode.NAN_OR_INFINITY);
+        }
+        number.set(sum);
+        putNumber(request, KeyspaceEventType.HINCRBYFLOAT);
+        request.reply().bulk(sum);
+    }
+
+    private void putNumber(RespCommandRequest request, KeyspaceEventType event) {
+        CollectionOperationWriter writer = keys.writer()
+                .put(HASH, request.key(1), request.length(1), CollectionOperationWriter.KEEP_DEADLINES)
+                .member(request.address(2), request.length(2))
+                .value(number.address(), number.length());
+        write(request, event, writer.end());
+    }
+}

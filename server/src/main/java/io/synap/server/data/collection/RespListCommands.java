@@ -1,0 +1,106 @@
+package io.synap.server.data.collection;
+
+import static io.synap.server.data.collection.CollectionAccessor.locked;
+import static io.synap.server.data.collection.CollectionAccessor.write;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.data.notify.KeyspaceEventType;
+
+/** The commands on lists, except those that pop. Confined to one event loop. */
+final class RespListCommands {
+    private static final ValueType LIST = ValueType.LIST;
+
+    private final CollectionAccessor keys;
+
+    RespListCommands(CollectionAccessor keys) {
+        this.keys = keys;
+    }
+
+    void register(RespCollectionCommands.Table table) {
+        table.add("LPUSH", request -> push(request, true, 0));
+        table.add("RPUSH", request -> push(request, false, 0));
+        table.add("LPUSHX", request -> push(request, true, CollectionOperationWriter.IF_PRESENT));
+        table.add("RPUSHX", request -> push(request, false, CollectionOperationWriter.IF_PRESENT));
+        table.add(
+                "LLEN",
+                locked(
+                        1,
+                        request -> request.reply()
+                                .integer(keys.read(request, 1, LIST).size())));
+        table.add("LINDEX", locked(1, this::get));
+        table.add("LSET", locked(1, this::set));
+        table.add("LRANGE", locked(1, this::range));
+        table.add("LTRIM", locked(1, this::trim));
+        table.add("LPOS", request -> request.run(new RespListSearchCommand.Positions(keys, request)));
+        table.add("LREM", request -> request.run(new RespListSearchCommand.Removal(keys, request)));
+        table.add("LINSERT", request -> request.run(new RespListSearchCommand.Insertion(keys, request)));
+    }
+
+    private void push(RespCommandRequest request, boolean first, int options) {
+        keys.writer().push(request.key(1), request.length(1), first, options);
+        OperationOutcome outcome =
+                write(request, first ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH, keys.members(request, 2));
+        request.reply().integer(outcome.itemNumber(CollectionOperationWriter.SIZE));
+    }
+
+    /** The rank of the index in the second argument; -1 if there is no such element. */
+    private static long rank(RespCommandRequest request, long size) {
+        long index = request.integer(2);
+        return index < -size || index >= size ? -1 : index < 0 ? index + size : index;
+    }
+
+    private void get(RespCommandRequest request) {
+        CollectionCursor list = keys.read(request, 1, LIST);
+        long rank = list.size() == 0 ? -1 : rank(request, list.size());
+        if (rank >= 0 && list.seek(rank)) {
+            ItemReplyFormat.MEMBER.write(list, request.reply());
+        } else {
+            request.reply().nullBulk();
+        }
+    }
+
+    private void set(RespCommandRequest request) {
+        long size = keys.open(request, 1, LIST).size();
+        if (size == 0) {
+            throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key");
+        }
+        long rank = rank(request, size);
+        if (rank < 0) {
+            throw CollectionArgumentParser.error("index out of range");
+        }
+        keys.writer().set(request.key(1), request.length(1), rank);
+        write(request, KeyspaceEventType.LSET, keys.members(request, 3));
+        request.reply().ok();
+    }
+
+    private void range(RespCommandRequest request) {
+        long start = request.integer(2);
+        long stop = request.integer(3);
+        CollectionCursor list = keys.read(request, 1, LIST);
+        long count = RangeReplyWriter.count(start, stop, list.size());
+        request.reply().array(Math.toIntExact(count));
+        RangeReplyWriter.reply(
+                request, list, RangeReplyWriter.first(start, list.size()), count, false, ItemReplyFormat.MEMBER);
+    }
+
+    private void trim(RespCommandRequest request) {
+        long start = request.integer(2);
+        long stop = request.integer(3);
+        long size = keys.open(request, 1, LIST).size();
+        long kept = RangeReplyWriter.count(start, stop, size);
+        if (kept < size) {
+            long before = kept == 0 ? 0 : RangeReplyWriter.first(start, size);
+            CollectionOperationWriter writer = keys.writer().removeRanges(LIST, request.key(1), request.length(1));
+            write(
+                    request,
+                    KeyspaceEventType.LTRIM,
+                    writer.range(0, before).range(kept, size - before - kept).end());
+        }
+        request.reply().ok();
+    }
+}

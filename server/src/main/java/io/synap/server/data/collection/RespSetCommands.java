@@ -1,0 +1,144 @@
+package io.synap.server.data.collection;
+
+import static io.synap.server.data.collection.CollectionAccessor.find;
+import static io.synap.server.data.collection.CollectionAccessor.locked;
+import static io.synap.server.data.collection.CollectionAccessor.write;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.data.notify.KeyspaceEventType;
+
+/** The commands on sets. Confined to one event loop. */
+final class RespSetCommands {
+    private static final ValueType SET = ValueType.SET;
+
+    private final CollectionAccessor keys;
+
+    RespSetCommands(CollectionAccessor keys) {
+        this.keys = keys;
+    }
+
+    void register(RespCollectionCommands.Table table) {
+        RespCollectionCommands.Handler pop = locked(1, this::pop);
+        table.add("SADD", this::add);
+        table.add("SREM", request -> keys.remove(request, SET, KeyspaceEventType.SREM));
+        table.add("SMOVE", locked(2, this::move));
+        table.add("SPOP", request -> {
+            if (CollectionAccessor.hasLogSpace(request)) {
+                pop.execute(request);
+            }
+        });
+        table.add(
+                "SCARD",
+                locked(1, request -> request.reply().integer(read(request).size())));
+        table.add("SISMEMBER", locked(1, request -> request.reply().integer(find(request, read(request), 2))));
+        table.add("SMISMEMBER", locked(1, this::areMembers));
+        table.add("SMEMBERS", locked(1, request -> all(request, read(request))));
+        table.add(
+                "SRANDMEMBER",
+                locked(1, request -> RespRandomMemberCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER)));
+        table.add(
+                "SSCAN",
+                locked(
+                        1,
+                        request -> RespCollectionScanCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER)));
+        for (RespSetAlgebraCommand.Kind kind : RespSetAlgebraCommand.Kind.values()) {
+            table.add(
+                    kind.name(), request -> request.run(new RespSetAlgebraCommand(keys, kind, request.count() - 1, 0)));
+            table.add(
+                    kind + "STORE",
+                    request -> request.run(new RespSetAlgebraCommand(keys, kind, request.count() - 1, 1)));
+        }
+        table.add("SINTERCARD", this::countCommon);
+    }
+
+    private CollectionCursor read(RespCommandRequest request) {
+        return keys.read(request, 1, SET);
+    }
+
+    private void add(RespCommandRequest request) {
+        keys.writer().put(SET, request.key(1), request.length(1), 0);
+        request.reply()
+                .integer(write(request, KeyspaceEventType.SADD, keys.members(request, 2))
+                        .number());
+    }
+
+    private void areMembers(RespCommandRequest request) {
+        CollectionCursor set = read(request);
+        request.reply().array(request.count() - 2);
+        for (int i = 2; i < request.count(); i++) {
+            request.reply().integer(find(request, set, i));
+        }
+    }
+
+    private static void all(RespCommandRequest request, CollectionCursor set) {
+        request.reply().set(Math.toIntExact(set.size()));
+        RangeReplyWriter.replyAll(request, set, ItemReplyFormat.MEMBER);
+    }
+
+    private void move(RespCommandRequest request) {
+        CollectionCursor source = keys.open(request, 1, SET);
+        boolean found = find(request, source, 3);
+        if (source.size() > 0) {
+            keys.open(request, 2, SET);
+        }
+        if (found && !request.same(1, 2)) {
+            request.access().admitEntry(request.length(2) + (long) request.length(3), 0, 0);
+            keys.writer().remove(SET, request.key(1), request.length(1));
+            write(request, KeyspaceEventType.SREM, keys.members(request, 3));
+            keys.writer().put(SET, request.key(2), request.length(2), 0);
+            write(request, KeyspaceEventType.SADD, keys.members(request, 3));
+        }
+        request.reply().integer(found);
+    }
+
+    private void pop(RespCommandRequest request) {
+        if (request.count() > 3) {
+            throw CollectionArgumentParser.syntax();
+        }
+        boolean several = request.count() == 3;
+        long count = several ? CollectionArgumentParser.count(request, 2) : 1;
+        CollectionCursor set = keys.open(request, 1, SET);
+        if (several && count >= set.size()) {
+            all(request, set);
+            request.reserveReply();
+            write(
+                    request,
+                    KeyspaceEventType.SPOP,
+                    keys.writer()
+                            .replace(SET, request.key(1), request.length(1), 0, 0)
+                            .end());
+        } else if (set.size() == 0) {
+            request.reply().nullBulk();
+        } else {
+            if (several) {
+                request.reply().set((int) count);
+            }
+            try (var out =
+                    new LargeOperationBuilder(request, keys.writer().remove(SET, request.key(1), request.length(1)))) {
+                RandomPermutation ranks = new RandomPermutation(set.size(), keys.random());
+                for (long i = 0; i < count && set.seek(ranks.next()); i++) {
+                    ItemReplyFormat.MEMBER.write(set, request.reply());
+                    out.next().member(set.member(), set.memberLength());
+                }
+                request.reserveReply();
+                write(request, KeyspaceEventType.SPOP, out.end());
+            }
+        }
+    }
+
+    private void countCommon(RespCommandRequest request) {
+        long count = CollectionArgumentParser.numberOfKeys(request, 1);
+        if (count > request.count() - 2) {
+            throw CollectionArgumentParser.error("Number of keys can't be greater than number of args");
+        }
+        long limit = 0;
+        for (int i = 2 + (int) count; i < request.count(); i += 2) {
+            if (!request.is(i, "LIMIT") || i + 1 == request.count()) {
+                throw CollectionArgumentParser.syntax();
+            }
+            limit = CollectionArgumentParser.atLeast(request, i + 1, 0, "LIMIT can't be negative");
+        }
+        request.run(RespSetAlgebraCommand.counting(keys, 1 + (int) count, limit == 0 ? Long.MAX_VALUE : limit));
+    }
+}

@@ -1,0 +1,260 @@
+package io.synap.server.data.collection.bits;
+
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.data.collection.RespPrefixedException;
+import java.util.Arrays;
+
+/**
+ * A copy of a HyperLogLog in the format of Redis, which can be changed. Confined to one event loop, which reuses it.
+ *
+ * <pre>
+ * header  "HYLL", u8 0 for dense or 1 for sparse, 3 unused bytes, u64 the count; its highest bit says that it is outdated
+ * dense   16,384 registers of six bits, starting with the lowest bits of a byte
+ * sparse  runs of registers: 00nnnnnn and 01nnnnnn nnnnnnnn for n + 1 zeros, 1vvvvvnn for n + 1 registers with the value v + 1
+ * </pre>
+ */
+final class HyperLogLog {
+
+    static final int INDEX_BITS = 14;
+    static final int REGISTERS = 1 << INDEX_BITS;
+
+    /** The byte of the header with the bit for an outdated count. */
+    static final int OUTDATED_AT = 15;
+
+    private static final int HEADER_BYTES = 16;
+    private static final int MAGIC = 'H' | 'Y' << 8 | 'L' << 16 | 'L' << 24;
+    private static final int DENSE_BYTES = HEADER_BYTES + REGISTERS * 6 / 8;
+    private static final int BYTES_MAX = HEADER_BYTES + 2 * REGISTERS;
+
+    /** The default of hll-sparse-max-bytes. */
+    private static final int SPARSE_BYTES_MAX = 3000;
+
+    private static final int SPARSE_VALUE_MAX = 32;
+    private static final int VALUE_RUN_MAX = 4;
+    private static final int SHORT_ZERO_RUN_MAX = 64;
+
+    /** Redis joins equal neighbours in this many steps after a change. */
+    private static final int JOIN_STEPS = 5;
+
+    private final NativeBuffer buffer = new NativeBuffer(BYTES_MAX + Long.BYTES);
+    private final long start = buffer.address();
+
+    /** The registers while it is sparse. */
+    private final byte[] unpacked = new byte[REGISTERS];
+
+    private int length;
+
+    /** The run before the last change, with its first register. Ascending changes are searched from there. */
+    private int recentRun;
+
+    private int recentIndex;
+
+    long address() {
+        return start;
+    }
+
+    int length() {
+        return length;
+    }
+
+    boolean isDense() {
+        return byteAt(4) == 0;
+    }
+
+    /**
+     * The count in the header of an entry; negative if it is outdated.
+     *
+     * @throws SynapException WRONG_TYPE if the entry has no such header
+     */
+    long storedCount(long entry) {
+        length = KeyValueEntry.valueLength(entry);
+        KeyValueEntry.copyValue(entry, 0, Math.min(length, HEADER_BYTES), start);
+        if (length < HEADER_BYTES
+                || RawMemory.getInt(start) != MAGIC
+                || byteAt(4) > 1
+                || (isDense() && length != DENSE_BYTES)) {
+            throw new SynapException(ErrorCode.WRONG_TYPE, "Key is not a valid HyperLogLog string value.");
+        }
+        return RawMemory.getLong(start + 8);
+    }
+
+    /**
+     * Becomes a copy of an entry; for 0, empty.
+     *
+     * @throws SynapException WRONG_TYPE if it is another string, or damaged
+     */
+    void load(long entry) {
+        if (entry == 0) {
+            RawMemory.putLong(start, MAGIC | 1L << 32);
+            RawMemory.putLong(start + 8, 0);
+            length = putRun(HEADER_BYTES, 0, REGISTERS);
+        } else {
+            var _ = storedCount(entry);
+            ensureIntact(length <= BYTES_MAX);
+            KeyValueEntry.copyValue(entry, 0, length, start);
+        }
+        if (!isDense()) {
+            unpack();
+        }
+    }
+
+    private void unpack() {
+        Arrays.fill(unpacked, (byte) 0);
+        int index = 0;
+        int at = HEADER_BYTES;
+        for (; at < length; at += runBytes(at)) {
+            int end = index + runLength(at);
+            ensureIntact(end <= REGISTERS);
+            if (runValue(at) != 0) {
+                Arrays.fill(unpacked, index, end, (byte) runValue(at));
+            }
+            index = end;
+        }
+        ensureIntact(index == REGISTERS && at == length);
+        recentIndex = REGISTERS;
+    }
+
+    private static void ensureIntact(boolean isIntact) {
+        if (!isIntact) {
+            throw new RespPrefixedException(ErrorCode.WRONG_TYPE, "INVALIDOBJ", "Corrupted HLL object detected");
+        }
+    }
+
+    /** The offset of the two bytes that contain a register in the dense format. */
+    static int denseOffset(int index) {
+        return Math.min(HEADER_BYTES + index * 6 / 8, DENSE_BYTES - 2);
+    }
+
+    private static int denseShift(int index) {
+        return index * 6 - 8 * (denseOffset(index) - HEADER_BYTES);
+    }
+
+    private int denseValue(int index) {
+        return RawMemory.getUnsignedShort(start + denseOffset(index)) >>> denseShift(index) & 63;
+    }
+
+    /** Raises each of the maxima to the register with its index. */
+    void addTo(byte[] maxima) {
+        boolean isDense = isDense();
+        for (int i = 0; i < REGISTERS; i++) {
+            maxima[i] = (byte) Math.max(maxima[i], isDense ? denseValue(i) : unpacked[i]);
+        }
+    }
+
+    /** Marks the count as outdated, and returns whether it was not. */
+    boolean outdate() {
+        int before = byteAt(OUTDATED_AT);
+        RawMemory.putByte(start + OUTDATED_AT, (byte) (before | 0x80));
+        return before < 0x80;
+    }
+
+    /** Raises a register to a value, and returns whether it was lower. */
+    boolean raise(int index, int value) {
+        if (value <= (isDense() ? denseValue(index) : unpacked[index])) {
+            return false;
+        }
+        if (isDense() || value > SPARSE_VALUE_MAX || !putSparse(index, value)) {
+            makeDense();
+            putDense(index, value);
+        }
+        return true;
+    }
+
+    void makeDense() {
+        if (!isDense()) {
+            RawMemory.putByte(start + 4, (byte) 0);
+            length = DENSE_BYTES;
+            for (int i = 0; i < REGISTERS; i++) {
+                putDense(i, unpacked[i]);
+            }
+        }
+    }
+
+    private void putDense(int index, int value) {
+        long address = start + denseOffset(index);
+        int shift = denseShift(index);
+        RawMemory.putShort(address, (short) ((RawMemory.getUnsignedShort(address) & ~(63 << shift)) | value << shift));
+    }
+
+    /** Splits the run of a register into up to three. Returns false if the string would become too long for this format. */
+    private boolean putSparse(int index, int value) {
+        boolean isAfterRecent = recentIndex < REGISTERS && index >= recentIndex + runLength(recentRun);
+        int at = isAfterRecent ? recentRun : HEADER_BYTES;
+        int first = isAfterRecent ? recentIndex : 0;
+        recentRun = at;
+        recentIndex = first;
+        while (first + runLength(at) <= index) {
+            recentRun = at;
+            recentIndex = first;
+            first += runLength(at);
+            at += runBytes(at);
+        }
+        int old = runValue(at);
+        int before = index - first;
+        int after = runLength(at) - before - 1;
+        int end = at + runBytes(at);
+        int growth = bytesOf(before) + 1 + bytesOf(after) - runBytes(at);
+        if (growth > 0 && length + growth > SPARSE_BYTES_MAX) {
+            return false;
+        }
+        move(end, growth);
+        var _ = putRun(putRun(putRun(at, old, before), value, 1), old, after);
+        unpacked[index] = (byte) value;
+        join(recentRun);
+        return true;
+    }
+
+    private void join(int from) {
+        int at = from;
+        for (int step = 0; step < JOIN_STEPS && at + 1 < length; step++) {
+            int value = runValue(at);
+            if (value != 0 && runValue(at + 1) == value && runLength(at) + runLength(at + 1) <= VALUE_RUN_MAX) {
+                var _ = putRun(at, value, runLength(at) + runLength(at + 1));
+                move(at + 2, -1);
+            } else {
+                at += runBytes(at);
+            }
+        }
+    }
+
+    /** Moves the bytes from an offset on. */
+    private void move(int from, int distance) {
+        RawMemory.copy(start + from, start + from + distance, length - from);
+        length += distance;
+    }
+
+    private static int bytesOf(int runLength) {
+        return runLength == 0 ? 0 : runLength <= SHORT_ZERO_RUN_MAX ? 1 : 2;
+    }
+
+    /** Writes a run unless it is empty, and returns the offset after it. */
+    private int putRun(int at, int value, int count) {
+        if (count > SHORT_ZERO_RUN_MAX) {
+            RawMemory.putShort(start + at, Short.reverseBytes((short) (0x4000 | (count - 1))));
+        } else if (count > 0) {
+            RawMemory.putByte(start + at, (byte) ((value == 0 ? 0 : 0x80 | (value - 1) << 2) | (count - 1)));
+        }
+        return at + bytesOf(count);
+    }
+
+    private int runBytes(int at) {
+        return byteAt(at) >>> 6 == 1 ? 2 : 1;
+    }
+
+    private int runLength(int at) {
+        int first = byteAt(at);
+        return 1 + (first >= 0x80 ? first & 3 : first >= 0x40 ? (first & 0x3f) << 8 | byteAt(at + 1) : first);
+    }
+
+    private int runValue(int at) {
+        return byteAt(at) >= 0x80 ? (byteAt(at) >>> 2 & 0x1f) + 1 : 0;
+    }
+
+    private int byteAt(int offset) {
+        return RawMemory.getUnsignedByte(start + offset);
+    }
+}

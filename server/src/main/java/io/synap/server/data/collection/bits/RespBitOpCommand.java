@@ -1,0 +1,174 @@
+package io.synap.server.data.collection.bits;
+
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.memory.LargeValue;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.CollectionArgumentParser;
+import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.data.collection.ResumableCommand;
+import io.synap.server.data.notify.KeyspaceEventType;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+
+/**
+ * BITOP. Large sources are read in steps. The result is written if they are unchanged at the end; otherwise it is calculated
+ * again under the locks. Confined to one event loop, which reuses it.
+ */
+final class RespBitOpCommand implements ResumableCommand {
+
+    private static final int DESTINATION = 2;
+    private static final int FIRST_SOURCE = 3;
+    private static final long SOURCE_BYTES_MAX = 4L << 30;
+
+    private enum Operator {
+        AND,
+        OR,
+        XOR,
+        NOT
+    }
+
+    private final long buffer;
+
+    /** Whether it may continue later. */
+    private final boolean takesSteps;
+
+    private final NativeBuffer result = new NativeBuffer(0);
+    private final ArrayDeque<LargeValue> remaining = new ArrayDeque<>();
+    private Operator operator = Operator.AND;
+    private long[] versions = {};
+    private boolean isRunning;
+    private int longest;
+
+    /** The bytes of the first remaining source that are done. */
+    private int done;
+
+    /** @param buffer of {@link RespBitScanCommand#STEP_BYTES} */
+    RespBitOpCommand(long buffer, boolean takesSteps) {
+        this.buffer = buffer;
+        this.takesSteps = takesSteps;
+    }
+
+    boolean isRunning() {
+        return isRunning;
+    }
+
+    void execute(RespCommandRequest request) {
+        operator = Arrays.stream(Operator.values())
+                .filter(each -> request.is(1, each.name()))
+                .findAny()
+                .orElseThrow(CollectionArgumentParser::syntax);
+        if (operator == Operator.NOT && request.count() != FIRST_SOURCE + 1) {
+            throw CollectionArgumentParser.error("BITOP NOT must be called with a single source key.");
+        }
+        RespBitmapCommands.ensureFewKeys(request.count() - FIRST_SOURCE);
+        if (CollectionAccessor.hasLogSpace(request)) {
+            isRunning = true;
+            request.run(this);
+        }
+    }
+
+    @Override
+    public boolean step(RespCommandRequest request) {
+        if (!remaining.isEmpty()) {
+            advance();
+            return false;
+        }
+        request.access().begin(CollectionAccessor.shards(request, DESTINATION, request.count() - 1));
+        try {
+            boolean isFirst = versions.length == 0;
+            long[] entries = new long[request.count() - FIRST_SOURCE];
+            Arrays.setAll(
+                    entries,
+                    i -> isFirst
+                            ? StringValueAccessor.read(request, FIRST_SOURCE + i)
+                            : StringValueAccessor.find(request, FIRST_SOURCE + i));
+            long[] present = Arrays.stream(entries)
+                    .map(entry -> entry == 0 ? 0 : KeyValueEntry.version(entry))
+                    .toArray();
+            if (!Arrays.equals(versions, present)) {
+                versions = present;
+                start(request, entries);
+            }
+            if (isFirst && takesSteps && !remaining.isEmpty()) {
+                return false;
+            }
+            while (!remaining.isEmpty()) {
+                advance();
+            }
+            finish(request);
+            return true;
+        } finally {
+            request.access().commit();
+        }
+    }
+
+    /** The order of the sources does not matter, so the small ones are combined at once. */
+    private void start(RespCommandRequest request, long[] entries) {
+        var lengths =
+                Arrays.stream(entries).mapToInt(StringValueAccessor::length).summaryStatistics();
+        if (lengths.getSum() > SOURCE_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED, "BITOP can combine at most " + (SOURCE_BYTES_MAX >> 30) + " GiB");
+        }
+        longest = lengths.getMax();
+
+        long target = result.ensure(longest + (long) Long.BYTES, 0);
+        RawMemory.fill(target, longest, (byte) 0);
+        RawMemory.fill(target, operator == Operator.AND || operator == Operator.NOT ? lengths.getMin() : 0, (byte) -1);
+        for (int i = 0; i < entries.length; i++) {
+            if (entries[i] != 0 && KeyValueEntry.isLarge(entries[i])) {
+                remaining.add(StringValueAccessor.retain(request, FIRST_SOURCE + i, entries[i]));
+            } else if (entries[i] != 0) {
+                KeyValueEntry.copyValue(entries[i], 0, KeyValueEntry.valueLength(entries[i]), buffer);
+                combine(0, KeyValueEntry.valueLength(entries[i]));
+            }
+        }
+    }
+
+    private void advance() {
+        LargeValue source = remaining.getFirst();
+        int length = Math.min(RespBitScanCommand.STEP_BYTES, source.length() - done);
+        source.copy(done, length, buffer);
+        combine(done, length);
+        done += length;
+        if (done == source.length()) {
+            remaining.removeFirst().close();
+            done = 0;
+        }
+    }
+
+    private void combine(int offset, int length) {
+        RawMemory.fill(buffer + length, -length & 7, (byte) 0);
+        long target = result.address() + offset;
+        for (int i = 0; i < length; i += Long.BYTES) {
+            long left = RawMemory.getLong(target + i);
+            long right = RawMemory.getLong(buffer + i);
+            RawMemory.putLong(
+                    target + i,
+                    operator == Operator.AND ? left & right : operator == Operator.OR ? left | right : left ^ right);
+        }
+    }
+
+    private void finish(RespCommandRequest request) {
+        if (longest == 0) {
+            StringValueAccessor.delete(request, DESTINATION);
+        } else {
+            StringValueAccessor.set(request, DESTINATION, KeyspaceEventType.SET, result.address(), longest, false);
+        }
+        request.reply().integer(longest);
+    }
+
+    @Override
+    public void close() {
+        remaining.forEach(LargeValue::close);
+        remaining.clear();
+        result.shrinkTo(RespBitScanCommand.STEP_BYTES);
+        versions = new long[0];
+        done = 0;
+        isRunning = false;
+    }
+}

@@ -1,0 +1,44 @@
+package io.synap.server.data.collection.bits;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.RespCollectionCommands.Table;
+
+/** The handlers of this package. */
+public final class RespBitmapCommands {
+
+    private static final int KEYS_MAX = 10_000;
+
+    private RespBitmapCommands() {}
+
+    /** Creates the handlers for one thread. */
+    public static void register(Table table) {
+        RespBitFieldCommands fields = new RespBitFieldCommands();
+        table.add("GETBIT", CollectionAccessor.locked(1, fields::getBit));
+        table.add("SETBIT", CollectionAccessor.locked(1, fields::setBit));
+        table.add("BITFIELD", request -> fields.bitField(request, false));
+        table.add("BITFIELD_RO", request -> fields.bitField(request, true));
+
+        NativeBuffer buffer = new NativeBuffer(RespBitScanCommand.STEP_BYTES);
+        table.add("BITCOUNT", request -> RespBitScanCommand.count(request, buffer.address()));
+        table.add("BITPOS", request -> RespBitScanCommand.position(request, buffer.address()));
+        // One at a time takes steps, because it keeps memory for its result between them.
+        RespBitOpCommand inSteps = new RespBitOpCommand(buffer.address(), true);
+        RespBitOpCommand atOnce = new RespBitOpCommand(buffer.address(), false);
+        table.add("BITOP", request -> (inSteps.isRunning() ? atOnce : inSteps).execute(request));
+
+        RespHyperLogLogCommands sketches = new RespHyperLogLogCommands();
+        table.add("PFADD", CollectionAccessor.locked(1, sketches::add));
+        table.add("PFCOUNT", sketches::count);
+        table.add("PFMERGE", sketches::merge);
+        table.add("LCS", RespLcsCommand::execute);
+    }
+
+    static void ensureFewKeys(int keys) {
+        if (keys > KEYS_MAX) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "a command can combine at most " + KEYS_MAX + " keys");
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.synap.server.data.collection.bits;
+
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.data.notify.KeyspaceEventType;
+import java.util.Arrays;
+
+/** PFADD, PFCOUNT and PFMERGE. Confined to one event loop. */
+final class RespHyperLogLogCommands {
+
+    /** Up to this many changed registers of a dense HyperLogLog are logged one by one. */
+    private static final int PATCHES_MAX = 64;
+
+    private final HyperLogLog sketch = new HyperLogLog();
+    private final byte[] maxima = new byte[HyperLogLog.REGISTERS];
+    private final int[] changed = new int[PATCHES_MAX];
+
+    /** In a shard transaction. */
+    void add(RespCommandRequest request) {
+        long entry = StringValueAccessor.find(request, 1);
+        sketch.load(entry);
+        boolean wasDense = sketch.isDense();
+        int changes = 0;
+        for (int i = 2; i < request.count(); i++) {
+            long hash = HyperLogLogEstimator.hash(request.address(i), request.length(i));
+            if (sketch.raise(HyperLogLogEstimator.register(hash), HyperLogLogEstimator.rank(hash))) {
+                changed[changes++ % PATCHES_MAX] = HyperLogLogEstimator.register(hash);
+            }
+        }
+        if (wasDense && changes <= PATCHES_MAX) {
+            for (int i = 0; i < changes; i++) {
+                patch(
+                        request,
+                        i == 0 ? KeyspaceEventType.PFADD : KeyspaceEventType.NONE,
+                        HyperLogLog.denseOffset(changed[i]),
+                        2);
+            }
+            if (changes > 0 && sketch.outdate()) {
+                patch(request, KeyspaceEventType.NONE, HyperLogLog.OUTDATED_AT, 1);
+            }
+        } else if (changes > 0 || entry == 0) {
+            store(request);
+        }
+        request.reply().integer(changes > 0 || entry == 0);
+    }
+
+    private void patch(RespCommandRequest request, KeyspaceEventType event, int offset, int length) {
+        StringValueAccessor.patch(request, 1, event, offset, sketch.address() + offset, length);
+    }
+
+    private void store(RespCommandRequest request) {
+        var _ = sketch.outdate();
+        StringValueAccessor.set(request, 1, KeyspaceEventType.PFADD, sketch.address(), sketch.length(), true);
+    }
+
+    /** Unlike Redis it does not store the count, so that a read changes nothing. */
+    void count(RespCommandRequest request) {
+        begin(request);
+        try {
+            long entry = request.count() == 2 ? StringValueAccessor.find(request, 1) : 0;
+            long count = entry == 0 ? -1 : sketch.storedCount(entry);
+            if (count < 0) {
+                var _ = unite(request);
+                count = HyperLogLogEstimator.estimate(maxima);
+            }
+            request.reply().integer(count);
+        } finally {
+            request.access().commit();
+        }
+    }
+
+    void merge(RespCommandRequest request) {
+        begin(request);
+        try {
+            boolean isAnyDense = unite(request);
+            sketch.load(StringValueAccessor.find(request, 1));
+            if (isAnyDense) {
+                sketch.makeDense();
+            }
+            for (int i = 0; i < maxima.length; i++) {
+                var _ = sketch.raise(i, maxima[i]);
+            }
+            store(request);
+            request.reply().ok();
+        } finally {
+            request.access().commit();
+        }
+    }
+
+    private static void begin(RespCommandRequest request) {
+        RespBitmapCommands.ensureFewKeys(request.count() - 1);
+        request.access().begin(CollectionAccessor.shards(request, 1, request.count() - 1));
+    }
+
+    /** Calculates the maxima of the registers of all keys. Returns whether one of the keys is dense. */
+    private boolean unite(RespCommandRequest request) {
+        Arrays.fill(maxima, (byte) 0);
+        boolean isAnyDense = false;
+        for (int key = 1; key < request.count(); key++) {
+            long entry = StringValueAccessor.read(request, key);
+            if (entry != 0) {
+                sketch.load(entry);
+                sketch.addTo(maxima);
+                isAnyDense |= sketch.isDense();
+            }
+        }
+        return isAnyDense;
+    }
+}

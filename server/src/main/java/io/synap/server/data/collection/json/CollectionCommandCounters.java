@@ -1,0 +1,31 @@
+package io.synap.server.data.collection.json;
+
+import io.synap.protocol.table.RespCommandMapping;
+import io.synap.protocol.table.RespCommandMappings;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/** How often the named commands of collections were executed since the start. Thread-safe. */
+public final class CollectionCommandCounters {
+    private final Map<String, LongAdder> counts = new ConcurrentHashMap<>();
+
+    void count(RespCommandMapping row) {
+        counts.computeIfAbsent(row.name(), _ -> new LongAdder()).increment();
+    }
+
+    /** The counts of the commands whose names have a prefix, under names such as {@code hset_count}. */
+    Map<String, Long> of(String prefix) {
+        Map<String, Long> all = new TreeMap<>();
+        for (RespCommandMapping row : RespCommandMappings.ALL) {
+            if (row.name().startsWith(prefix)) {
+                LongAdder count = counts.get(row.name());
+                String name = row.redisName().toLowerCase(Locale.ROOT).replace("_ro", "") + "_count";
+                all.merge(name, count == null ? 0 : count.sum(), Long::sum);
+            }
+        }
+        return all;
+    }
+}

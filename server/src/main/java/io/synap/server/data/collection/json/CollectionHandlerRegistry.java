@@ -1,0 +1,75 @@
+package io.synap.server.data.collection.json;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.table.RespCommandMapping;
+import io.synap.protocol.table.RespCommandMappings;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.PendingReply;
+import io.synap.server.core.dispatch.RedisCommandBridge;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** Registers the handlers for collections, scripts and transactions. Confined to one event loop. */
+public final class CollectionHandlerRegistry {
+    private static final List<String> COUNTED =
+            List.of("hash", "list", "set", "sortedset", "geospatial", "bitmap", "hyperloglog");
+
+    private final RespBridgeHandlers rows;
+
+    /** What all event loops share. Thread-safe. */
+    public record Shared(
+            RedisCommandBridge.Source redis, CollectionCommandCounters counts, OpenTransactionRegistry transactions) {
+        public Shared(RedisCommandBridge.Source redis) {
+            this(redis, new CollectionCommandCounters(), new OpenTransactionRegistry());
+        }
+    }
+
+    /** Adds the commands to the loop's registry. */
+    public CollectionHandlerRegistry(CommandExecutor loop, CommandLimits limits, Shared shared) {
+        CommandRegistry commands = loop.commands();
+        rows = new RespBridgeHandlers(loop, limits, shared.redis(), shared.counts());
+        for (RespCommandMapping row : RespCommandMappings.ALL) {
+            commands.add(row.name(), call -> rows.execute(row, call, call.payload(), false));
+        }
+        for (String name : RespBridgeHandlers.GENERAL) {
+            CommandSpec spec = CommandCatalogue.get(name);
+            commands.add(name, call -> rows.general(spec, call));
+        }
+        commands.add("script.flush", rows::flushScripts).add("script.kill", rows::killScript);
+        for (String family : COUNTED) {
+            CommandSpec spec = CommandCatalogue.get(family + ".stats");
+            commands.add(spec.name(), call -> {
+                PendingReply client = loop.current();
+                call.defer(
+                        new CollectionStatsScan(spec, loop.access(), shared.counts(), key -> cardinality(key, client)));
+            });
+        }
+        new TransactionHandlers(loop, limits, rows, shared.transactions()).register();
+    }
+
+    public RespBridgeHandlers rows() {
+        return rows;
+    }
+
+    /** The estimate of a HyperLogLog; 0 for a string that only begins like one. */
+    private long cardinality(byte[] key, PendingReply client) {
+        try {
+            byte[] reply = rows.redis()
+                    .execute(List.of(JsonToRespTranslator.ascii("PFCOUNT"), key), client)
+                    .resultNow();
+            return reply[0] == ':'
+                    ? Long.parseLong(new String(reply, 1, reply.length - 3, StandardCharsets.US_ASCII))
+                    : 0;
+        } catch (SynapException refused) {
+            if (refused.code().kind() != ErrorCode.Kind.REJECTED) {
+                throw refused;
+            }
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.synap.server.data.collection.json;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.Utf8;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A command within a transaction. It never waits, and writes its result at once. Confined to one event loop.
+ *
+ * @param sizeMax the size that the results of the whole transaction may have
+ */
+record TransactionStepCall(
+        CommandCall whole, ResourceAccessFilter allowed, JsonObjectReader payload, ResultEncoder out, int sizeMax)
+        implements CommandCall {
+    /** The most characters that JSON needs for a byte. */
+    static final int ESCAPED_BYTES = 6;
+
+    @Override
+    public ClientIdentity identity() {
+        return whole.identity();
+    }
+
+    @Override
+    public long clientId() {
+        return whole.clientId();
+    }
+
+    @Override
+    public @Nullable String traceparent() {
+        return whole.traceparent();
+    }
+
+    @Override
+    public void setMetricSubject(NativeByteString name) {}
+
+    @Override
+    public void stream(LargeValueBody large) {
+        try {
+            int length = large.value().length();
+            ensureCapacity((long) ESCAPED_BYTES * length);
+            NativeByteString value = new NativeByteString();
+            large.value().copy(0, length, value.reserve(length));
+            boolean isOctets = large.form() == LargeValueBody.Form.OCTETS;
+            boolean isText = isOctets || Utf8.isValid(value.address(), length);
+            large.frame().before(out, isText);
+            if (isOctets) {
+                out.beginArray().octets(value.address(), length);
+                out.endArray();
+            } else if (isText) {
+                out.text(value.address(), length);
+            } else {
+                out.bytes(value.address(), length);
+            }
+            large.frame().after(out, isText);
+            var _ = value.reserve(0);
+        } finally {
+            large.close();
+        }
+    }
+
+    @Override
+    public void defer(IncrementalReply slice) {
+        while (!slice.write(out)) {
+            ensureCapacity(0);
+        }
+    }
+
+    void ensureCapacity(long bytes) {
+        if (out.size() + bytes > sizeMax) {
+            throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
+        }
+    }
+
+    @Override
+    public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
+        var _ = poll.write(out, true);
+    }
+
+    @Override
+    public void missed() {}
+
+    @Override
+    public void absent(String message) {
+        out.nullValue();
+    }
+}

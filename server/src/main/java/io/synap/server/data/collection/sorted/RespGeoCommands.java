@@ -1,0 +1,150 @@
+package io.synap.server.data.collection.sorted;
+
+import static io.synap.protocol.operation.ValueType.SORTED_SET;
+import static io.synap.server.data.collection.CollectionAccessor.locked;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.resp.DoubleText;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.CollectionArgumentParser;
+import io.synap.server.data.collection.RespCollectionCommands;
+import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.data.collection.RespReplyWriter;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+
+/** The geo commands. Confined to one event loop. */
+final class RespGeoCommands {
+    private static final int COORDINATE_PLACES = 17;
+
+    private final CollectionAccessor keys;
+
+    RespGeoCommands(CollectionAccessor keys) {
+        this.keys = keys;
+    }
+
+    void register(RespCollectionCommands.Table table) {
+        table.add("GEOADD", this::add);
+        table.add("GEOPOS", locked(1, this::positions));
+        table.add("GEOHASH", locked(1, this::hashes));
+        table.add("GEODIST", locked(1, this::distance));
+        for (GeoQuery.Form form : GeoQuery.Form.values()) {
+            table.add(form.name(), request -> RespGeoSearchCommand.execute(keys, request, form));
+        }
+    }
+
+    private void add(RespCommandRequest request) {
+        int conditions = 0;
+        boolean countsChanges = false;
+        int first = 2;
+        for (; first < request.count(); first++) {
+            if (request.is(first, "NX") || request.is(first, "XX")) {
+                conditions |= request.is(first, "NX")
+                        ? CollectionOperationWriter.IF_ABSENT
+                        : CollectionOperationWriter.IF_PRESENT;
+            } else if (request.is(first, "CH")) {
+                countsChanges = true;
+            } else {
+                break;
+            }
+        }
+        if (first == request.count() || (request.count() - first) % 3 != 0 || Integer.bitCount(conditions) > 1) {
+            throw CollectionArgumentParser.syntax();
+        }
+        CollectionOperationWriter out = keys.writer().put(SORTED_SET, request.key(1), request.length(1), conditions);
+        for (int i = first; i < request.count(); i += 3) {
+            double longitude = RespSortedSetCommands.number(request, i);
+            double latitude = RespSortedSetCommands.number(request, i + 1);
+            check(longitude, latitude);
+            out.member(request.address(i + 2), request.length(i + 2)).score(Geohash.score(longitude, latitude));
+        }
+        RespSortedSetCommands.replyAdded(request, out.end(), countsChanges);
+    }
+
+    static void check(double longitude, double latitude) {
+        if (!Geohash.isValid(longitude, latitude)) {
+            throw CollectionArgumentParser.error(
+                    "invalid longitude,latitude pair " + fixed(longitude, 6) + "," + fixed(latitude, 6));
+        }
+    }
+
+    /** The meters of the unit in an argument. */
+    static double unit(RespCommandRequest request, int index) {
+        if (request.is(index, "M") || request.is(index, "KM")) {
+            return request.is(index, "M") ? 1 : 1000;
+        }
+        if (request.is(index, "FT") || request.is(index, "MI")) {
+            return request.is(index, "FT") ? 0.3048 : 1609.34;
+        }
+        throw CollectionArgumentParser.error("unsupported unit provided. please use M, KM, FT, MI");
+    }
+
+    private void positions(RespCommandRequest request) {
+        CollectionCursor items = keys.read(request, 1, SORTED_SET);
+        request.reply().array(request.count() - 2);
+        for (int i = 2; i < request.count(); i++) {
+            if (CollectionAccessor.find(request, items, i)) {
+                replyPosition(request.reply(), items.score());
+            } else {
+                request.reply().nullArray();
+            }
+        }
+    }
+
+    private void hashes(RespCommandRequest request) {
+        CollectionCursor items = keys.read(request, 1, SORTED_SET);
+        request.reply().array(request.count() - 2);
+        for (int i = 2; i < request.count(); i++) {
+            if (CollectionAccessor.find(request, items, i)) {
+                request.reply().bulk(Geohash.text(items.score()));
+            } else {
+                request.reply().nullBulk();
+            }
+        }
+    }
+
+    private void distance(RespCommandRequest request) {
+        if (request.count() > 5) {
+            throw CollectionArgumentParser.syntax();
+        }
+        double unit = request.count() == 5 ? unit(request, 4) : 1;
+        CollectionCursor items = keys.read(request, 1, SORTED_SET);
+        double from = CollectionAccessor.find(request, items, 2) ? items.score() : Double.NaN;
+        if (Double.isNaN(from) || !CollectionAccessor.find(request, items, 3)) {
+            request.reply().nullBulk();
+            return;
+        }
+        double to = items.score();
+        double meters = Geohash.meters(
+                Geohash.longitude(from), Geohash.latitude(from), Geohash.longitude(to), Geohash.latitude(to));
+        replyDistance(request.reply(), meters / unit);
+    }
+
+    static void replyPosition(RespReplyWriter reply, double score) {
+        reply.array(2);
+        reply.real(coordinate(Geohash.longitude(score)));
+        reply.real(coordinate(Geohash.latitude(score)));
+    }
+
+    /** A distance has four places, and is a bulk string in RESP3 too. */
+    static void replyDistance(RespReplyWriter reply, double distance) {
+        reply.bulk(BigDecimal.valueOf((long) Math.rint(distance * 10_000), 4).toPlainString());
+    }
+
+    private static String coordinate(double degrees) {
+        return rounded(degrees, COORDINATE_PLACES).stripTrailingZeros().toPlainString();
+    }
+
+    private static String fixed(double number, int places) {
+        if (Double.isInfinite(number)) {
+            return DoubleText.of(number);
+        }
+        return (Math.copySign(1, number) < 0 ? "-" : "")
+                + rounded(Math.abs(number), places).toPlainString();
+    }
+
+    private static BigDecimal rounded(double number, int places) {
+        return new BigDecimal(number).setScale(places, RoundingMode.HALF_EVEN);
+    }
+}

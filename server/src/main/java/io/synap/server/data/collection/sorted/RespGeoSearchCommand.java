@@ -1,0 +1,130 @@
+package io.synap.server.data.collection.sorted;
+
+import static io.synap.protocol.operation.ValueType.SORTED_SET;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.OffHeapMemberBuffer;
+import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.data.collection.RespReplyWriter;
+import io.synap.server.data.notify.KeyspaceEventType;
+import java.util.Collections;
+import java.util.Iterator;
+
+/** A search for the members in an area. Confined to one event loop; an instance is one command. */
+final class RespGeoSearchCommand extends SortedResultCommand {
+    private final GeoQuery.Form form;
+    private GeoQuery query;
+    private GeoArea area;
+    private Iterator<GeoArea.Scores> cells = Collections.emptyIterator();
+
+    /** Where the scores of the present cell end. */
+    private double end;
+
+    private boolean hasMember;
+
+    private RespGeoSearchCommand(CollectionAccessor keys, GeoQuery.Form form, GeoQuery query) {
+        super(keys, form.source, form.source, query.destination);
+        this.form = form;
+        this.query = query;
+        this.area = query.area();
+    }
+
+    static void execute(CollectionAccessor keys, RespCommandRequest request, GeoQuery.Form form) {
+        GeoQuery query;
+        request.access().begin(CollectionAccessor.shards(request, form.source, form.source));
+        try {
+            query = new GeoQuery(request, form, keys.open(request, form.source, SORTED_SET));
+        } finally {
+            request.access().commit();
+        }
+        request.run(new RespGeoSearchCommand(keys, form, query));
+    }
+
+    @Override
+    void begin(RespCommandRequest request) {
+        // The member at the centre may have moved since the arguments were checked.
+        query = new GeoQuery(request, form, sources.getFirst());
+        area = query.area();
+        cells = area.cells().iterator();
+        hasMember = false;
+    }
+
+    @Override
+    boolean collect(RespCommandRequest request) {
+        CollectionCursor items = sources.getFirst();
+        for (int i = 0; i < ITEMS; i++) {
+            if (query.any && rows.size() == query.count) {
+                return true;
+            }
+            if (hasMember && items.score() < end) {
+                consider(items);
+                hasMember = items.next();
+            } else if (cells.hasNext()) {
+                GeoArea.Scores cell = cells.next();
+                end = (double) cell.to();
+                hasMember = items.seek(items.countBelow((double) cell.from(), false));
+            } else {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** A row is sorted by its distance, and has its position as the detail. */
+    private void consider(CollectionCursor items) {
+        double meters = area.metersTo(items.score());
+        if (meters >= 0 && (query.any || rows.mayBeAmong(query.count, meters, query.descending))) {
+            RawMemory.putLong(rows.add(items, meters, Double.BYTES), Double.doubleToRawLongBits(items.score()));
+        }
+    }
+
+    @Override
+    boolean sort(RespCommandRequest request) {
+        return query.sorted ? rows.sortSome(SortBuffer.TieBreak.UNCHANGED, query.descending) : rows.listSome();
+    }
+
+    @Override
+    protected void finish(RespCommandRequest request) {
+        int count = (int) Math.min(rows.size(), query.count);
+        if (query.destination > 0) {
+            KeyspaceEventType event = form == GeoQuery.Form.GEOSEARCHSTORE
+                    ? KeyspaceEventType.GEOSEARCHSTORE
+                    : KeyspaceEventType.GEORADIUSSTORE;
+            store(
+                    request,
+                    query.destination,
+                    event,
+                    count,
+                    query.storesDistance ? this::distance : RespGeoSearchCommand::position);
+        } else {
+            request.reply().array(count);
+            reply(request, count, this::write);
+        }
+    }
+
+    private double distance(long row) {
+        return SortBuffer.score(row) / query.unit;
+    }
+
+    private static double position(long row) {
+        return SortBuffer.number(SortBuffer.detail(row));
+    }
+
+    private void write(RespReplyWriter reply, long row) {
+        if (query.details() > 0) {
+            reply.array(1 + query.details());
+        }
+        reply.bulk(row, OffHeapMemberBuffer.length(row));
+        if (query.withDistance) {
+            RespGeoCommands.replyDistance(reply, distance(row));
+        }
+        if (query.withHash) {
+            reply.integer(Geohash.bits(position(row)));
+        }
+        if (query.withPosition) {
+            RespGeoCommands.replyPosition(reply, position(row));
+        }
+    }
+}

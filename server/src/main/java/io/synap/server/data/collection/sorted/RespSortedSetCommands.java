@@ -1,0 +1,310 @@
+package io.synap.server.data.collection.sorted;
+
+import static io.synap.protocol.operation.CollectionOperationWriter.IF_ABSENT;
+import static io.synap.protocol.operation.CollectionOperationWriter.IF_GREATER;
+import static io.synap.protocol.operation.CollectionOperationWriter.IF_LESS;
+import static io.synap.protocol.operation.CollectionOperationWriter.IF_PRESENT;
+import static io.synap.protocol.operation.ValueType.SORTED_SET;
+import static io.synap.server.data.collection.CollectionAccessor.locked;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.resp.DoubleText;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.CollectionArgumentParser;
+import io.synap.server.data.collection.ItemReplyFormat;
+import io.synap.server.data.collection.MultiKeyPop;
+import io.synap.server.data.collection.RangeReplyWriter;
+import io.synap.server.data.collection.RespCollectionCommands;
+import io.synap.server.data.collection.RespCollectionScanCommand;
+import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.data.collection.RespRandomMemberCommand;
+import io.synap.server.data.collection.RespReplyWriter;
+import io.synap.server.data.notify.KeyspaceEventType;
+
+/** The commands on single members of sorted sets, and the pops. Confined to one event loop. */
+public final class RespSortedSetCommands {
+    static final ItemReplyFormat MEMBER_AND_SCORE = (item, reply) -> {
+        ItemReplyFormat.MEMBER.write(item, reply);
+        reply.real(item.score());
+    };
+
+    static final ItemReplyFormat PAIR = (item, reply) -> {
+        reply.array(2);
+        MEMBER_AND_SCORE.write(item, reply);
+    };
+
+    /** ZSCAN has no doubles in RESP3. */
+    private static final ItemReplyFormat MEMBER_AND_TEXT = (item, reply) -> {
+        ItemReplyFormat.MEMBER.write(item, reply);
+        reply.bulk(DoubleText.of(item.score()));
+    };
+
+    // The options of ZADD that are no conditions of its operation.
+    private static final int COUNTS_CHANGES = 1 << 8;
+    private static final int INCREMENTS = 1 << 9;
+
+    private final CollectionAccessor keys;
+
+    private RespSortedSetCommands(CollectionAccessor keys) {
+        this.keys = keys;
+    }
+
+    /** Creates all handlers of this package. */
+    public static void register(RespCollectionCommands.Table table, CollectionAccessor keys) {
+        new RespSortedSetCommands(keys).register(table);
+        new RespSortedSetRangeCommands(keys).register(table);
+        RespSortedSetAlgebraCommand.register(table, keys);
+        new RespGeoCommands(keys).register(table);
+        RespSortCommand.register(table, keys);
+    }
+
+    private void register(RespCollectionCommands.Table table) {
+        table.add("ZADD", request -> add(request, 0));
+        table.add("ZINCRBY", request -> add(request, INCREMENTS));
+        table.add("ZREM", request -> keys.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
+        table.add(
+                "ZCARD",
+                locked(1, request -> request.reply().integer(read(request).size())));
+        table.add("ZSCORE", locked(1, request -> score(request, read(request), 2)));
+        table.add("ZMSCORE", locked(1, this::scores));
+        table.add("ZRANK", locked(1, request -> rank(request, false)));
+        table.add("ZREVRANK", locked(1, request -> rank(request, true)));
+        table.add(
+                "ZRANDMEMBER",
+                locked(
+                        1,
+                        request -> RespRandomMemberCommand.execute(
+                                keys, request, SORTED_SET, "WITHSCORES", MEMBER_AND_SCORE)));
+        table.add(
+                "ZSCAN",
+                locked(
+                        1,
+                        request -> RespCollectionScanCommand.execute(
+                                keys, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT)));
+        table.add("ZPOPMIN", locked(1, request -> pop(request, true)));
+        table.add("ZPOPMAX", locked(1, request -> pop(request, false)));
+        table.add("BZPOPMIN", request -> popOrWait(request, true));
+        table.add("BZPOPMAX", request -> popOrWait(request, false));
+        table.add("ZMPOP", request -> popSeveral(request, false));
+        table.add("BZMPOP", request -> popSeveral(request, true));
+    }
+
+    private CollectionCursor read(RespCommandRequest request) {
+        return keys.read(request, 1, SORTED_SET);
+    }
+
+    /** @throws SynapException NOT_FLOAT */
+    static double number(RespCommandRequest request, int index) {
+        double number = DoubleText.parse(request.address(index), request.length(index));
+        if (Double.isNaN(number)) {
+            throw new SynapException(ErrorCode.NOT_FLOAT);
+        }
+        return number;
+    }
+
+    /** A score as it is stored: -0 becomes 0. */
+    static double stored(double score) {
+        return score + 0.0;
+    }
+
+    private void add(RespCommandRequest request, int implied) {
+        int options = implied;
+        int first = 2;
+        for (; first < request.count() && option(request, first) != 0; first++) {
+            options |= option(request, first);
+        }
+        check(options, request.count() - first);
+        if ((options & INCREMENTS) != 0) {
+            increment(request, options, first);
+            return;
+        }
+        CollectionOperationWriter out =
+                keys.writer().put(SORTED_SET, request.key(1), request.length(1), options & ~COUNTS_CHANGES);
+        for (int i = first; i < request.count(); i += 2) {
+            out.member(request.address(i + 1), request.length(i + 1)).score(stored(number(request, i)));
+        }
+        replyAdded(request, out.end(), (options & COUNTS_CHANGES) != 0);
+    }
+
+    /** Executes the operation of ZADD or GEOADD, and writes the reply. */
+    static void replyAdded(RespCommandRequest request, long operation, boolean countsChanges) {
+        OperationOutcome outcome = CollectionAccessor.write(request, KeyspaceEventType.ZADD, operation);
+        request.reply()
+                .integer(
+                        outcome.number() + (countsChanges ? outcome.itemNumber(CollectionOperationWriter.CHANGED) : 0));
+    }
+
+    private static int option(RespCommandRequest request, int index) {
+        // Scores begin with a digit or a sign, which come before the letters.
+        if (request.length(index) == 0
+                || request.length(index) > 4
+                || RawMemory.getByte(request.address(index)) < 'A') {
+            return 0;
+        }
+        return (request.is(index, "NX") ? IF_ABSENT : 0)
+                | (request.is(index, "XX") ? IF_PRESENT : 0)
+                | (request.is(index, "GT") ? IF_GREATER : 0)
+                | (request.is(index, "LT") ? IF_LESS : 0)
+                | (request.is(index, "CH") ? COUNTS_CHANGES : 0)
+                | (request.is(index, "INCR") ? INCREMENTS : 0);
+    }
+
+    private static void check(int options, int arguments) {
+        if (arguments == 0 || arguments % 2 != 0) {
+            throw CollectionArgumentParser.syntax();
+        }
+        if (Integer.bitCount(options & (IF_ABSENT | IF_PRESENT)) > 1) {
+            throw CollectionArgumentParser.error("XX and NX options at the same time are not compatible");
+        }
+        if (Integer.bitCount(options & (IF_ABSENT | IF_GREATER | IF_LESS)) > 1) {
+            throw CollectionArgumentParser.error("GT, LT, and/or NX options at the same time are not compatible");
+        }
+        if ((options & INCREMENTS) != 0 && arguments > 2) {
+            throw CollectionArgumentParser.error("INCR option supports a single increment-element pair");
+        }
+    }
+
+    private void increment(RespCommandRequest request, int options, int at) {
+        double amount = number(request, at);
+        long member = request.address(at + 1);
+        int length = request.length(at + 1);
+        // The reply shows the score.
+        request.requireReadable(request.argument(1));
+        request.access().begin(CollectionAccessor.shards(request, 1, 1));
+        try {
+            CollectionCursor items = keys.open(request, 1, SORTED_SET);
+            boolean exists = items.find(member, length);
+            double before = exists ? items.score() : Double.NaN;
+            double score = exists ? before + amount : amount;
+            if ((options & (exists ? IF_ABSENT : IF_PRESENT)) != 0
+                    || ((options & IF_GREATER) != 0 && score <= before)
+                    || ((options & IF_LESS) != 0 && score >= before)) {
+                request.reply().nullBulk();
+                return;
+            }
+            if (Double.isNaN(score)) {
+                throw CollectionArgumentParser.error("resulting score is not a number (NaN)");
+            }
+            CollectionOperationWriter out = keys.writer().put(SORTED_SET, request.key(1), request.length(1), 0);
+            var _ = CollectionAccessor.write(
+                    request,
+                    KeyspaceEventType.ZINCR,
+                    out.member(member, length).score(stored(score)).end());
+            request.reply().real(score);
+        } finally {
+            request.access().commit();
+        }
+    }
+
+    private void scores(RespCommandRequest request) {
+        CollectionCursor items = read(request);
+        request.reply().array(request.count() - 2);
+        for (int i = 2; i < request.count(); i++) {
+            score(request, items, i);
+        }
+    }
+
+    private static void score(RespCommandRequest request, CollectionCursor items, int member) {
+        if (CollectionAccessor.find(request, items, member)) {
+            request.reply().real(items.score());
+        } else {
+            request.reply().nullBulk();
+        }
+    }
+
+    private void rank(RespCommandRequest request, boolean reversed) {
+        if (request.count() > 4) {
+            throw request.arity();
+        }
+        boolean withScore = request.count() == 4;
+        if (withScore && !request.is(3, "WITHSCORE")) {
+            throw CollectionArgumentParser.syntax();
+        }
+        RespReplyWriter reply = request.reply();
+        CollectionCursor items = read(request);
+        long rank = items.rankOf(request.address(2), request.length(2));
+        long shown = reversed ? items.size() - 1 - rank : rank;
+        if (rank < 0 && withScore) {
+            reply.nullArray();
+        } else if (rank < 0) {
+            reply.nullBulk();
+        } else if (withScore) {
+            reply.array(2);
+            reply.integer(shown);
+            reply.real(items.score());
+        } else {
+            reply.integer(shown);
+        }
+    }
+
+    /** Begins a list of members, and returns the format of each. With their scores they are pairs in RESP3, and flat in RESP2. */
+    static ItemReplyFormat beginList(RespReplyWriter reply, long members, boolean withScores) {
+        reply.array(Math.toIntExact(withScores && !reply.isResp3() ? 2 * members : members));
+        return !withScores ? ItemReplyFormat.MEMBER : reply.isResp3() ? PAIR : MEMBER_AND_SCORE;
+    }
+
+    private void pop(RespCommandRequest request, boolean lowest) {
+        if (request.count() > 3) {
+            throw CollectionArgumentParser.syntax();
+        }
+        long wanted = request.count() == 3 ? CollectionArgumentParser.count(request, 2) : 1;
+        CollectionCursor items = keys.open(request, 1, SORTED_SET);
+        long count = Math.min(wanted, items.size());
+        if (request.count() == 3) {
+            take(request, 1, items, count, lowest, beginList(request.reply(), count, true));
+        } else {
+            request.reply().array(2 * (int) count);
+            take(request, 1, items, count, lowest, MEMBER_AND_SCORE);
+        }
+    }
+
+    private void popOrWait(RespCommandRequest request, boolean lowest) {
+        int last = request.count() - 1;
+        MultiKeyPop.execute(
+                keys,
+                request,
+                SORTED_SET,
+                1,
+                last - 1,
+                CollectionArgumentParser.timeoutMillis(request, last),
+                (key, items) -> {
+                    MultiKeyPop.beginReply(request, 3, key);
+                    take(request, key, items, 1, lowest, MEMBER_AND_SCORE);
+                });
+    }
+
+    private void popSeveral(RespCommandRequest request, boolean waits) {
+        MultiKeyPop.Several pops = MultiKeyPop.Several.parse(request, waits ? 2 : 1, "MIN", "MAX");
+        long timeoutMillis = waits ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
+        MultiKeyPop.execute(keys, request, SORTED_SET, pops.firstKey(), pops.lastKey(), timeoutMillis, (key, items) -> {
+            long count = Math.min(pops.count(), items.size());
+            MultiKeyPop.beginReply(request, 2, key);
+            request.reply().array(Math.toIntExact(count));
+            take(request, key, items, count, pops.isFirst(), PAIR);
+        });
+    }
+
+    private void take(
+            RespCommandRequest request,
+            int key,
+            CollectionCursor items,
+            long count,
+            boolean lowest,
+            ItemReplyFormat format) {
+        if (count > 0) {
+            long size = items.size();
+            RangeReplyWriter.reply(request, items, lowest ? 0 : size - 1, count, !lowest, format);
+            request.reserveReply();
+            CollectionOperationWriter out =
+                    keys.writer().removeRanges(SORTED_SET, request.key(key), request.length(key));
+            out.range(lowest ? 0 : size - count, count);
+            var _ = CollectionAccessor.write(
+                    request, lowest ? KeyspaceEventType.ZPOPMIN : KeyspaceEventType.ZPOPMAX, out.end());
+        }
+    }
+}

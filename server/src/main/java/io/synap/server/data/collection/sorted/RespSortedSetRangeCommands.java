@@ -1,0 +1,84 @@
+package io.synap.server.data.collection.sorted;
+
+import static io.synap.protocol.operation.ValueType.SORTED_SET;
+import static io.synap.server.data.collection.CollectionAccessor.locked;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.LargeOperationBuilder;
+import io.synap.server.data.collection.RespCollectionCommands;
+import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.data.collection.sorted.SortedSetRangeQuery.Unit;
+import io.synap.server.data.notify.KeyspaceEventType;
+import org.jspecify.annotations.Nullable;
+
+/** The commands on ranges of sorted sets. Confined to one event loop. */
+final class RespSortedSetRangeCommands {
+    private final CollectionAccessor keys;
+    private final SortedSetRangeQuery query = new SortedSetRangeQuery();
+
+    RespSortedSetRangeCommands(CollectionAccessor keys) {
+        this.keys = keys;
+    }
+
+    void register(RespCollectionCommands.Table table) {
+        table.add("ZRANGE", locked(1, request -> range(request, null, false)));
+        table.add("ZREVRANGE", locked(1, request -> range(request, Unit.RANK, true)));
+        table.add("ZRANGEBYSCORE", locked(1, request -> range(request, Unit.SCORE, false)));
+        table.add("ZREVRANGEBYSCORE", locked(1, request -> range(request, Unit.SCORE, true)));
+        table.add("ZRANGEBYLEX", locked(1, request -> range(request, Unit.MEMBER, false)));
+        table.add("ZREVRANGEBYLEX", locked(1, request -> range(request, Unit.MEMBER, true)));
+        table.add("ZCOUNT", locked(1, request -> count(request, Unit.SCORE)));
+        table.add("ZLEXCOUNT", locked(1, request -> count(request, Unit.MEMBER)));
+        table.add(
+                "ZREMRANGEBYRANK", locked(1, request -> remove(request, Unit.RANK, KeyspaceEventType.ZREMRANGEBYRANK)));
+        table.add(
+                "ZREMRANGEBYSCORE",
+                locked(1, request -> remove(request, Unit.SCORE, KeyspaceEventType.ZREMRANGEBYSCORE)));
+        table.add(
+                "ZREMRANGEBYLEX", locked(1, request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX)));
+        RespCollectionCommands.Handler store = locked(2, this::store);
+        table.add("ZRANGESTORE", request -> {
+            if (CollectionAccessor.hasLogSpace(request)) {
+                store.execute(request);
+            }
+        });
+    }
+
+    private void range(RespCommandRequest request, @Nullable Unit unit, boolean reversed) {
+        query.parse(request, 2, unit, reversed, false);
+        CollectionCursor items = keys.read(request, 1, SORTED_SET);
+        query.select(request, items);
+        query.reply(request, items);
+    }
+
+    private void store(RespCommandRequest request) {
+        query.parse(request, 3, null, false, true);
+        CollectionCursor items = keys.read(request, 2, SORTED_SET);
+        query.select(request, items);
+        try (LargeOperationBuilder out = SortedResultCommand.replace(keys, request, 1, SORTED_SET, query.count())) {
+            for (long i = 0; i < query.count() && (i == 0 ? items.seek(query.first()) : items.next()); i++) {
+                out.next().member(items.member(), items.memberLength()).score(items.score());
+            }
+            SortedResultCommand.write(request, out, KeyspaceEventType.ZRANGESTORE, query.count());
+        }
+    }
+
+    private void count(RespCommandRequest request, Unit unit) {
+        query.parseEnds(request, 2, unit);
+        query.select(request, keys.read(request, 1, SORTED_SET));
+        request.reply().integer(query.count());
+    }
+
+    private void remove(RespCommandRequest request, Unit unit, KeyspaceEventType event) {
+        query.parseEnds(request, 2, unit);
+        query.select(request, keys.open(request, 1, SORTED_SET));
+        if (query.count() > 0) {
+            CollectionOperationWriter out = keys.writer().removeRanges(SORTED_SET, request.key(1), request.length(1));
+            var _ = CollectionAccessor.write(
+                    request, event, out.range(query.first(), query.count()).end());
+        }
+        request.reply().integer(query.count());
+    }
+}

@@ -1,0 +1,204 @@
+package io.synap.server.data.collection.sorted;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.data.collection.OffHeapMemberBuffer;
+import io.synap.server.data.collection.ResumableCommand;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.function.DoubleBinaryOperator;
+
+/**
+ * The rows of a result outside the heap, which it sorts in steps. A row has a member, a score and further bytes, its detail. Confined to
+ * one event loop; it must be closed. Its memory counts towards the limit of {@link OffHeapMemberBuffer}.
+ */
+final class SortBuffer implements AutoCloseable {
+    /** The order of rows with equal scores. Rows that are equal in this too keep their order. */
+    enum TieBreak {
+        UNCHANGED,
+        BY_MEMBER,
+        BY_DETAIL
+    }
+
+    /** A slot has the score and the address of a row. */
+    private static final int SLOT_BYTES = 16;
+
+    private static final int MOVES_PER_STEP = 16 * ResumableCommand.ITEMS;
+
+    /** The greatest number of first rows for which {@link #mayBeAmong} keeps scores. */
+    private static final int BEST_MAX = 1024;
+
+    /** Two for each row: its member, then its score with its detail. A row is known by the address of its member. */
+    private final OffHeapMemberBuffer data = new OffHeapMemberBuffer();
+
+    private final PriorityQueue<Double> best = new PriorityQueue<>(Comparator.reverseOrder());
+
+    /** Holds {@link #slots} and {@link #merged}; 0 until the sorting starts. */
+    private long block;
+
+    private long slots;
+    private long merged;
+    private int filled;
+
+    // The state of the merge sort: the length of sorted runs, the next rows of the two that are being merged, and the
+    // next place.
+    private int run = 1;
+    private int left;
+    private int right = 1;
+    private int target;
+
+    int size() {
+        return data.size() / 2;
+    }
+
+    /** Adds the member at a cursor. */
+    void add(CollectionCursor item, double score) {
+        add(item, score, 0, 0);
+    }
+
+    void add(CollectionCursor item, double score, long detail, int length) {
+        RawMemory.copy(detail, add(item, score, length), length);
+    }
+
+    /** Returns where the caller writes the detail. */
+    long add(CollectionCursor item, double score, int detailLength) {
+        data.add(item.member(), item.memberLength());
+        return addScore(score, detailLength);
+    }
+
+    private long addScore(double score, int detailLength) {
+        long address = data.append(Double.BYTES + detailLength);
+        RawMemory.putLong(address, Double.doubleToRawLongBits(score));
+        return address + Double.BYTES;
+    }
+
+    /** As {@link #add(CollectionCursor, double)}, but if this method has added the member before, it combines the two scores. */
+    void merge(CollectionCursor item, double score, DoubleBinaryOperator combine) {
+        if (data.addIfAbsent(item.member(), item.memberLength())) {
+            var _ = addScore(score, 0);
+        } else {
+            long row = data.find(item.member(), item.memberLength());
+            RawMemory.putLong(
+                    OffHeapMemberBuffer.next(row),
+                    Double.doubleToRawLongBits(combine.applyAsDouble(score(row), score)));
+        }
+    }
+
+    /** Whether a row with this score can be among so many first rows, given the scores of earlier calls. Others need not be added. */
+    boolean mayBeAmong(long first, double score, boolean descending) {
+        if (first > BEST_MAX) {
+            return true;
+        }
+        double rank = descending ? -score : score;
+        if (best.size() == first && (first == 0 || rank > best.element())) {
+            return false;
+        }
+        best.add(rank);
+        if (best.size() > first) {
+            best.remove();
+        }
+        return true;
+    }
+
+    /** The row at a place, once they are sorted. */
+    long row(int place) {
+        return RawMemory.getLong(slot(place) + Double.BYTES);
+    }
+
+    static double score(long row) {
+        return number(OffHeapMemberBuffer.next(row));
+    }
+
+    static long detail(long row) {
+        return OffHeapMemberBuffer.next(row) + Double.BYTES;
+    }
+
+    static double number(long address) {
+        return Double.longBitsToDouble(RawMemory.getLong(address));
+    }
+
+    private long slot(int place) {
+        return slots + (long) place * SLOT_BYTES;
+    }
+
+    /** Does one step of sorting by score, after the last row was added. Returns whether the rows are in order. */
+    boolean sortSome(TieBreak ties, boolean descending) {
+        int size = size();
+        int moves = fillSlots(size);
+        int sign = descending ? -1 : 1;
+        for (; run < size && moves < MOVES_PER_STEP; moves++) {
+            int middle = (target & -(2 * run)) + run;
+            int stop = Math.min(size, middle + run);
+            boolean isLeft = right >= stop || (left < middle && sign * compare(left, right, ties) <= 0);
+            long from = slot(isLeft ? left++ : right++);
+            long to = merged + (long) target++ * SLOT_BYTES;
+            RawMemory.putLong(to, RawMemory.getLong(from));
+            RawMemory.putLong(to + Double.BYTES, RawMemory.getLong(from + Double.BYTES));
+            if (target == stop) {
+                beginMerge();
+            }
+        }
+        return run >= size;
+    }
+
+    /** As {@link #sortSome}, but the rows keep the order in which they were added. */
+    boolean listSome() {
+        return fillSlots(size()) < MOVES_PER_STEP;
+    }
+
+    private int fillSlots(int size) {
+        if (block == 0 && size > 0) {
+            block = OffHeapMemberBuffer.allocate(2L * size * SLOT_BYTES);
+            slots = block;
+            merged = slot(size);
+        }
+        int moves = 0;
+        for (; filled < size && moves < MOVES_PER_STEP; moves++, filled++) {
+            long row = filled == 0 ? data.first() : OffHeapMemberBuffer.next(OffHeapMemberBuffer.next(row(filled - 1)));
+            RawMemory.putLong(slot(filled), RawMemory.getLong(OffHeapMemberBuffer.next(row)));
+            RawMemory.putLong(slot(filled) + Double.BYTES, row);
+        }
+        return moves;
+    }
+
+    private void beginMerge() {
+        if (target == size()) {
+            long sorted = merged;
+            merged = slots;
+            slots = sorted;
+            run *= 2;
+            target = 0;
+        }
+        left = target;
+        right = target + run;
+    }
+
+    private int compare(int one, int other, TieBreak ties) {
+        double score = number(slot(one));
+        double otherScore = number(slot(other));
+        if (score != otherScore) {
+            return score < otherScore ? -1 : 1;
+        }
+        return switch (ties) {
+            case UNCHANGED -> 0;
+            case BY_MEMBER -> compareBytes(row(one), row(other), 0);
+            case BY_DETAIL ->
+                compareBytes(OffHeapMemberBuffer.next(row(one)), OffHeapMemberBuffer.next(row(other)), Double.BYTES);
+        };
+    }
+
+    private static int compareBytes(long one, long other, int skipped) {
+        int common = Math.min(OffHeapMemberBuffer.length(one), OffHeapMemberBuffer.length(other)) - skipped;
+        int order = RawMemory.compare(one + skipped, other + skipped, common);
+        return order == 0 ? OffHeapMemberBuffer.length(one) - OffHeapMemberBuffer.length(other) : order;
+    }
+
+    @Override
+    public void close() {
+        if (block != 0) {
+            OffHeapMemberBuffer.free(block, 2L * size() * SLOT_BYTES);
+            block = 0;
+        }
+        data.close();
+    }
+}

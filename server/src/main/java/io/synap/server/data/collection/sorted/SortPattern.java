@@ -1,0 +1,108 @@
+package io.synap.server.data.collection.sorted;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.CollectionArgumentParser;
+import io.synap.server.data.collection.RespCommandRequest;
+
+/**
+ * A pattern of BY or GET in SORT. An element takes the place of its first star, which gives the name of a string, or of a hash if
+ * {@code ->field} follows. The pattern {@code #} stands for the element. Immutable.
+ *
+ * @param argument the one that holds it; 0 for a {@code #} that was not given
+ * @param star its position; -1 if there is none
+ * @param arrow the position of the arrow; the length of the pattern if there is none
+ */
+record SortPattern(int argument, boolean isElement, int star, int arrow) {
+    static final SortPattern ELEMENT = new SortPattern(0, true, -1, 0);
+
+    private static final int ARROW_BYTES = 2;
+
+    /** Receives a value, which is valid only during the call; the length -1 means that there is none. */
+    interface Found {
+        void value(long address, int length);
+    }
+
+    /** @param option BY or GET, which precedes the argument */
+    static SortPattern parse(RespCommandRequest request, int argument, String option) {
+        if (request.length(argument) > EncodedOperation.KEY_BYTES_MAX) {
+            throw new SynapException(ErrorCode.KEY_TOO_LARGE);
+        }
+        String text = request.text(argument);
+        int star = text.indexOf('*');
+        int arrow = text.indexOf("->", star + 1);
+        if (star >= 0 && request.needsOneSlot() && !hasSlotOfKey(request, argument, text, star)) {
+            throw CollectionArgumentParser.error(option
+                    + " option of SORT denied in Cluster mode when keys formed by the pattern may be in"
+                    + " different slots.");
+        }
+        boolean hasField = arrow >= 0 && arrow + ARROW_BYTES < text.length();
+        return new SortPattern(argument, text.equals("#"), star, hasField ? arrow : text.length());
+    }
+
+    /** Whether a hash tag before the star puts all names into the slot of the sorted key. */
+    private static boolean hasSlotOfKey(RespCommandRequest request, int argument, String text, int star) {
+        int open = text.indexOf('{');
+        int close = text.indexOf('}', open + 1);
+        return open >= 0
+                && close > open + 1
+                && close < star
+                && HashSlots.slotOf(request.address(argument), star)
+                        == HashSlots.slotOf(request.key(1), request.length(1));
+    }
+
+    /**
+     * Looks up the value for an element. Within a shard transaction, the shard of the value stays locked.
+     *
+     * @param name space for the name of the key
+     * @throws SynapException NO_PERMISSION if the client may not read that key
+     */
+    void lookUp(
+            CollectionAccessor keys,
+            RespCommandRequest request,
+            long element,
+            int length,
+            NativeByteString name,
+            Found found) {
+        if (star < 0 || length + arrow - 1L > EncodedOperation.KEY_BYTES_MAX) {
+            found.value(element, isElement ? length : -1);
+            return;
+        }
+        long pattern = request.address(argument);
+        long key = name.reserve(length + arrow - 1);
+        RawMemory.copy(pattern, key, star);
+        RawMemory.copy(element, key + star, length);
+        RawMemory.copy(pattern + star + 1, key + star + length, arrow - star - 1L);
+        request.requireReadable(name);
+        ShardAccessor access = request.access();
+        int shard = HashSlots.shardOf(key, name.length());
+        access.begin(1L << shard);
+        try {
+            long entry = access.findLocked(key, name.length());
+            int fieldLength = request.length(argument) - arrow - ARROW_BYTES;
+            if (entry == 0 || KeyValueEntry.type(entry) != (fieldLength > 0 ? ValueType.HASH : ValueType.STRING)) {
+                found.value(0, -1);
+            } else if (fieldLength > 0) {
+                CollectionCursor hash = keys.openAt(access, shard, entry);
+                boolean exists = hash.find(pattern + arrow + ARROW_BYTES, fieldLength);
+                found.value(exists ? hash.value() : 0, exists ? hash.valueLength() : -1);
+            } else {
+                int valueLength = KeyValueEntry.valueLength(entry);
+                long copy = access.scratch(valueLength);
+                KeyValueEntry.copyValue(entry, 0, valueLength, copy);
+                found.value(copy, valueLength);
+            }
+        } finally {
+            access.commit();
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.synap.server.data.collection.sorted;
+
+import static io.synap.protocol.operation.ValueType.SORTED_SET;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.LargeOperationBuilder;
+import io.synap.server.data.collection.OffHeapMemberBuffer;
+import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.data.collection.RespReplyWriter;
+import io.synap.server.data.collection.SlicedCollectionCommand;
+import io.synap.server.data.collection.StreamedReplyElements;
+import io.synap.server.data.notify.KeyspaceEventType;
+import java.util.List;
+import java.util.function.LongToDoubleFunction;
+import java.util.function.ObjLongConsumer;
+
+/** A command that collects rows from its sources and sorts them. Confined to one event loop; an instance is one command. */
+abstract class SortedResultCommand extends SlicedCollectionCommand {
+    /** A result is stored in one step under the lock of its shard, so even a short member counts as this size. */
+    private static final int MEMBER_BYTES = 64;
+
+    /** About a million members. */
+    private static final int REPEATED_STEPS_MAX = 4096;
+
+    /** A longer reply is written as its client reads it. */
+    private static final int REPLIED_AT_ONCE_MAX = 128;
+
+    SortBuffer rows = new SortBuffer();
+    List<CollectionCursor> sources = List.of();
+
+    private boolean started;
+    private boolean collected;
+    private long steps;
+
+    SortedResultCommand(CollectionAccessor keys, int firstKey, int lastKey, int destination) {
+        super(keys, SORTED_SET, firstKey, lastKey, destination);
+    }
+
+    /** Prepares to read the {@link #sources}, also a second time. */
+    abstract void begin(RespCommandRequest request);
+
+    /** Adds some rows, and returns whether all are there. */
+    abstract boolean collect(RespCommandRequest request);
+
+    /** Does a step of what follows, and returns whether it was the last. */
+    abstract boolean sort(RespCommandRequest request);
+
+    @Override
+    protected final void start(List<CollectionCursor> retained) {
+        sources = retained;
+        rows.close();
+        rows = new SortBuffer();
+        started = false;
+        collected = false;
+    }
+
+    @Override
+    protected boolean advance(RespCommandRequest request) {
+        if (!started) {
+            started = true;
+            begin(request);
+        }
+        steps++;
+        collected = collected || collect(request);
+        return collected && sort(request);
+    }
+
+    @Override
+    protected boolean takesTooLong() {
+        return steps > REPEATED_STEPS_MAX;
+    }
+
+    /** The type of a key whose shard the shard transaction holds; an absent key counts as a sorted set. */
+    static ValueType typeOf(RespCommandRequest request, int key) {
+        long entry = request.access().findLocked(request.key(key), request.length(key));
+        return entry == 0 ? SORTED_SET : KeyValueEntry.type(entry);
+    }
+
+    /** Ends the reply with the first rows. */
+    void reply(RespCommandRequest request, int count, ObjLongConsumer<RespReplyWriter> format) {
+        SortBuffer replied = rows;
+        rows = new SortBuffer();
+        StreamedReplyElements elements = new StreamedReplyElements() {
+            private int written;
+
+            @Override
+            public boolean writeNext(RespReplyWriter reply) {
+                if (written == count) {
+                    return false;
+                }
+                format.accept(reply, replied.row(written++));
+                return true;
+            }
+
+            @Override
+            public void close() {
+                replied.close();
+            }
+        };
+        if (count > REPLIED_AT_ONCE_MAX) {
+            request.stream(elements);
+        } else {
+            elements.writeAll(request.reply());
+        }
+    }
+
+    /** Replaces a key with the first rows, and replies with their number. */
+    void store(RespCommandRequest request, int key, KeyspaceEventType event, int count, LongToDoubleFunction score) {
+        try (LargeOperationBuilder out = replace(keys, request, key, SORTED_SET, count)) {
+            for (int place = 0; place < count; place++) {
+                long row = rows.row(place);
+                out.next()
+                        .member(row, OffHeapMemberBuffer.length(row))
+                        .score(RespSortedSetCommands.stored(score.applyAsDouble(row)));
+            }
+            write(request, out, event, count);
+        }
+    }
+
+    /** Starts the operation that stores a result; its members and {@link #write} follow. */
+    static LargeOperationBuilder replace(
+            CollectionAccessor keys, RespCommandRequest request, int key, ValueType type, long count) {
+        checkStored(request, count);
+        return new LargeOperationBuilder(
+                request, keys.writer().replace(type, request.key(key), request.length(key), 0, 0));
+    }
+
+    static void write(RespCommandRequest request, LargeOperationBuilder out, KeyspaceEventType event, long count) {
+        var _ = CollectionAccessor.write(request, count == 0 ? KeyspaceEventType.DEL : event, out.end());
+        request.reply().integer(count);
+    }
+
+    /** @throws SynapException LIMIT_REACHED if a result with so many members cannot be stored */
+    static void checkStored(RespCommandRequest request, long count) {
+        request.access().transactionLimit().check(count * MEMBER_BYTES, "the members that the command stores");
+    }
+
+    @Override
+    public void close() {
+        rows.close();
+        super.close();
+    }
+}

@@ -1,0 +1,241 @@
+package io.synap.server.data.dump;
+
+import io.synap.engine.StorageEngine;
+import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.protocol.operation.SharedGroupOperation.Target;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.rdb.RdbValueElement;
+import io.synap.protocol.rdb.RdbValueElement.StreamId;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.node.OperationBatch;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.stream.SharedGroupLimits;
+import io.synap.server.data.stream.SharedGroupService;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.StreamService;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the operations that create a room from the items of a stream. It gets them twice: first in {@link #validate}, then in
+ * {@link #add}. Confined to one command.
+ *
+ * <p>An event can be pending after its removal, but only an event that exists can become pending. So a placeholder is
+ * appended for each such event, and removed at the end.
+ */
+final class StreamDumpRestorer {
+
+    /** The index of the operation that creates the room. The one before it removes a key with the name. */
+    static final int CREATION = 1;
+
+    private static final List<byte[]> STAND_IN = List.of(new byte[0], new byte[0]);
+
+    private final StreamService rooms;
+    private final StreamLimits limits;
+    private final SharedGroupLimits groupLimits;
+    private final NativeRange key;
+    private final Bytes name;
+    private final OperationBatch batch;
+    private final NativeByteString field = new NativeByteString();
+    private final NativeByteString value = new NativeByteString();
+    private final Set<Bytes> groups = new HashSet<>();
+    private RdbValueElement.Counters counters = new RdbValueElement.Counters(StreamId.ZERO, 0, StreamId.ZERO);
+
+    /** Those of the present group. */
+    private int readers;
+
+    private int pendingInGroup;
+
+    /** The ids of pending events that are not appended yet. */
+    private final TreeSet<StreamId> pending = new TreeSet<>();
+
+    /** The placeholders after the first event. Those before it are trimmed. */
+    private final List<EventId> gaps = new ArrayList<>();
+
+    private long events;
+    private boolean isAppending;
+
+    StreamDumpRestorer(StreamService rooms, StreamLimits limits, NativeRange key, OperationBatch batch) {
+        this.rooms = rooms;
+        this.limits = limits;
+        this.groupLimits = limits.groups();
+        this.key = key;
+        this.name = Bytes.of(key);
+        this.batch = batch;
+        StreamLimits.checkName(key.length());
+        batch.add(OperationType.DELETE, 0, key.address(), key.length(), 0, 0, 0, 0);
+        var unlimited = new StreamOperation.Settings(null, null, null, null);
+        batch.add(new StreamOperation.Configure(name, StreamOperation.Mode.CREATE, unlimited));
+    }
+
+    /** Checks what would let an operation fail after others have been applied. */
+    void validate(RdbValueElement item) {
+        switch (item) {
+            case RdbValueElement.Counters all -> counters = all;
+            case RdbValueElement.Group group -> {
+                if (!groups.add(checked(group.name()))) {
+                    throw KeyDumpRestorer.badFormat();
+                }
+                ensureAtMost(groups.size(), groupLimits.groupsMax(), "groups");
+                readers = 0;
+                pendingInGroup = 0;
+            }
+            case RdbValueElement.Reader reader -> {
+                var _ = checked(reader.name());
+                ensureAtMost(++readers, groupLimits.consumersMax(), "consumers in a group");
+            }
+            case RdbValueElement.Pending event -> {
+                ensureAtMost(++pendingInGroup, groupLimits.pendingMax(), "pending events in a group");
+                // After XSETID, an id above the last one can be assigned again.
+                if (event.id().compareTo(counters.last()) <= 0 && !event.id().equals(StreamId.ZERO)) {
+                    pending.add(event.id());
+                }
+            }
+            default -> {}
+        }
+    }
+
+    private static Bytes checked(byte[] name) {
+        ensureAtMost(name.length, SharedGroupService.NAME_BYTES_MAX, "bytes in the name of a group or consumer");
+        return Bytes.of(name);
+    }
+
+    private static void ensureAtMost(int count, int max, String what) {
+        if (count > max) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "a stream can have at most " + max + " " + what);
+        }
+    }
+
+    void add(RdbValueElement item) {
+        switch (item) {
+            case RdbValueElement.Event event -> {
+                appendPlaceholders(event.id());
+                pending.remove(event.id());
+                append(event.id(), event.fields());
+                events++;
+            }
+            case RdbValueElement.Counters _ -> {
+                appendPlaceholders(null);
+                endAppend();
+            }
+            case RdbValueElement.Group group ->
+                batch.add(new SharedGroupOperation.Create(
+                        name,
+                        Bytes.of(group.name()),
+                        Config.plain(groupLimits.pendingMax()),
+                        new Start.AfterId(group.last().millis(), group.last().number()),
+                        group.read(),
+                        false,
+                        groupLimits.groupsMax()));
+            case RdbValueElement.Reader reader ->
+                batch.add(new SharedGroupOperation.CreateConsumer(
+                        name, Bytes.of(reader.group()), Bytes.of(reader.name()), groupLimits.consumersMax()));
+            case RdbValueElement.Pending event -> claim(event);
+            default -> throw new IllegalStateException("not an item of a stream");
+        }
+    }
+
+    /** @param before null for all */
+    private void appendPlaceholders(@Nullable StreamId before) {
+        while (!pending.isEmpty() && (before == null || pending.first().compareTo(before) < 0)) {
+            StreamId id = pending.removeFirst();
+            append(id, STAND_IN);
+            if (events > 0) {
+                gaps.add(new EventId(EventId.Kind.EXPLICIT, id.millis(), id.number()));
+            }
+        }
+    }
+
+    private void append(StreamId id, List<byte[]> fields) {
+        if (!isAppending) {
+            rooms.beginAppend(key, false);
+            isAppending = true;
+        }
+        rooms.beginEvent(EventId.Kind.EXPLICIT, id.millis(), id.number());
+        for (int i = 0; i < fields.size(); i += 2) {
+            rooms.field(field.set(fields.get(i)), value.set(fields.get(i + 1)));
+        }
+        if (rooms.encodedBytes() > KeyDumpRestorer.PIECE_BYTES) {
+            endAppend();
+        }
+    }
+
+    private void endAppend() {
+        if (isAppending) {
+            batch.add(rooms.endAppend());
+            isAppending = false;
+        }
+    }
+
+    private void claim(RdbValueElement.Pending event) {
+        batch.add(new SharedGroupOperation.Claim(
+                name,
+                Bytes.of(event.group()),
+                Bytes.of(event.reader()),
+                0,
+                rooms.access().ofWall(Math.max(0, event.deliveredAt())),
+                event.deliveries(),
+                true,
+                true,
+                0,
+                0,
+                groupLimits.consumersMax(),
+                List.of(new Target.Id(event.id().millis(), event.id().number()))));
+    }
+
+    /** @param deadline 0 for none */
+    void end(long deadline) {
+        for (int from = 0; from < gaps.size(); from += StreamService.BATCH_MAX) {
+            int to = Math.min(gaps.size(), from + StreamService.BATCH_MAX);
+            batch.add(new StreamOperation.Remove(name, gaps.subList(from, to)));
+        }
+        batch.add(new StreamOperation.TrimRoom(name, new Trim(Trim.By.LENGTH, false, events, 0, 0)));
+        StreamId last = counters.last();
+        StreamId removed = counters.removed();
+        batch.add(new StreamOperation.SetId(
+                name, last.millis(), last.number(), counters.added(), removed.millis(), removed.number()));
+        if (deadline != 0) {
+            batch.add(
+                    OperationType.ROOM_EXPIRE,
+                    OperationFlags.HAS_DEADLINE,
+                    key.address(),
+                    key.length(),
+                    0,
+                    0,
+                    deadline,
+                    0);
+        }
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the node cannot have the room or its groups */
+    void ensureWithinLimits(StorageEngine engine, @Nullable StreamRoom replaced) {
+        HeapLimit.check();
+        if (replaced == null) {
+            limits.ensureRoom(engine);
+        }
+        RoomGroups removed = replaced == null ? null : replaced.groups();
+        int added = groups.size() - (removed == null ? 0 : removed.size());
+        if (added > 0 && engine.sharedGroupCount() + added > groupLimits.groupsMax()) {
+            throw LimitHitCounter.GROUPS.refuses(new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "there can be at most " + groupLimits.groupsMax() + " groups (limits.groups_max)"));
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Converts keys of all types, and rooms, to the payloads of Redis' DUMP and back. */
+@NullMarked
+package io.synap.server.data.dump;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,144 @@
+package io.synap.server.data.feed;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the arguments of requests for changes. Stateless. */
+final class ChangeFeedArguments {
+    /** The cursor of the oldest change. */
+    static final String FIRST = "first";
+
+    private static final int PATTERNS_MAX = 100;
+    private static final int PATTERN_CHARS_MAX = 1024;
+
+    private ChangeFeedArguments() {}
+
+    /** The first position, and whether no change before it is missing. */
+    record Start(ChangeFeedPosition position, boolean recovered) {}
+
+    /** Reads families and patterns of names. */
+    static ChangeFilter filter(CommandCall call) {
+        Set<ChangedObjectType> families = EnumSet.noneOf(ChangedObjectType.class);
+        for (String name : texts(call.arguments(), "families", "family")) {
+            families.add(family(name));
+        }
+        return new ChangeFilter(
+                families,
+                patterns(texts(call.arguments(), "match")),
+                call.allowed().rights());
+    }
+
+    /** A filter for keys by at least one pattern. */
+    static ChangeFilter keys(CommandCall call, List<String> keys) {
+        if (keys.isEmpty()) {
+            throw JsonObjectReader.invalid("'keys' is missing: patterns of the keys to watch");
+        }
+        ResourceAccessFilter allowed = call.allowed();
+        NativeByteString name = new NativeByteString();
+        keys.stream().filter(key -> !isPattern(key)).forEach(key -> allowed.require(name.set(key)));
+        return ChangeFilter.ofKeys(patterns(keys), allowed.rights());
+    }
+
+    private static ChangedObjectType family(String name) {
+        for (ChangedObjectType family : ChangedObjectType.values()) {
+            if (family.text().equals(name)) {
+                return family;
+            }
+        }
+        throw JsonObjectReader.invalid("no family is called '" + JsonObjectReader.shorten(name) + "'; known are "
+                + Arrays.stream(ChangedObjectType.values())
+                        .map(ChangedObjectType::text)
+                        .toList());
+    }
+
+    private static List<String> patterns(List<String> patterns) {
+        for (String pattern : patterns) {
+            if (pattern.length() > PATTERN_CHARS_MAX) {
+                throw JsonObjectReader.invalid("a pattern has more than " + PATTERN_CHARS_MAX + " characters");
+            }
+        }
+        return patterns;
+    }
+
+    /** Reads an array or a string in JSON, or a list with commas in a query. */
+    static List<String> texts(RequestParameters from, String... names) {
+        for (String name : names) {
+            if (!from.has(name)) {
+                continue;
+            }
+            if (from instanceof JsonObjectReader fields) {
+                return fields.any(name).isArray() ? fields.texts(name, PATTERNS_MAX) : List.of(fields.text(name));
+            }
+            String text = from.textOrNull(name);
+            List<String> all = text == null
+                    ? List.of()
+                    : List.of(text.split(",", -1)).stream()
+                            .filter(each -> !each.isEmpty())
+                            .toList();
+            if (all.size() > PATTERNS_MAX) {
+                throw JsonObjectReader.invalid("'" + name + "' holds more than " + PATTERNS_MAX + " elements");
+            }
+            return all;
+        }
+        return List.of();
+    }
+
+    /** The position of a cursor; without a cursor, the position after all changes so far. */
+    static ChangeFeedPosition position(ChangeFeed feed, @Nullable String cursor) {
+        if (cursor == null || cursor.isEmpty()) {
+            return feed.now();
+        }
+        return cursor.equals(FIRST) ? feed.first() : feed.parse(cursor);
+    }
+
+    /** As {@link #position}, but starts with the oldest change if the next changes were removed. */
+    static Start start(ChangeFeed feed, @Nullable String cursor) {
+        return held(feed, position(feed, cursor));
+    }
+
+    /** The position after a version of a key, which must be the only one. */
+    static Start after(ChangeFeed feed, List<String> keys, long version) {
+        if (keys.size() != 1 || isPattern(keys.getFirst())) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "'from_version' is about one key, and no pattern");
+        }
+        int shard = HashSlots.shardOf(keys.getFirst().getBytes(StandardCharsets.UTF_8));
+        return held(feed, feed.after(shard, version));
+    }
+
+    private static Start held(ChangeFeed feed, ChangeFeedPosition position) {
+        return feed.holds(position) ? new Start(position, true) : new Start(feed.first(), false);
+    }
+
+    private static boolean isPattern(String key) {
+        return key.chars().anyMatch(ChangeFeedArguments::isWildcard);
+    }
+
+    private static boolean isWildcard(int each) {
+        return each == '*' || each == '?' || each == '[' || each == '\\';
+    }
+
+    /** The shards of the keys that can match; bit i is shard i. A pattern has one if a part in braces precedes its wildcards. */
+    static long shards(List<String> keys) {
+        long shards = 0;
+        for (String key : keys) {
+            String fixed = key.substring(
+                    0, (int) key.chars().takeWhile(each -> !isWildcard(each)).count());
+            int open = fixed.indexOf('{');
+            boolean known = fixed.equals(key) || (open >= 0 && fixed.indexOf('}', open) > open + 1);
+            shards |= known ? 1L << HashSlots.shardOf(fixed.getBytes(StandardCharsets.UTF_8)) : -1L;
+        }
+        return shards;
+    }
+}

@@ -1,0 +1,93 @@
+package io.synap.server.data.feed;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.ValueType;
+
+/**
+ * A change of a key, queue, room, topic or group. Immutable.
+ *
+ * @param operation such as {@code set}, {@code expired} or {@code published}, see {@link ChangeOperationNames}
+ * @param name of the key, queue, room, topic or group; empty for a change of a whole shard or of all shards
+ * @param sequence of the operation in its shard; for a key that exists after the change also its version
+ * @param timeMillis when the operation was applied, milliseconds since 1970
+ * @param cursor the position after the change; empty if more changes of the same operation follow
+ */
+public record ChangeFeedEntry(
+        ChangedObjectType family,
+        String operation,
+        int database,
+        Bytes name,
+        int shard,
+        long sequence,
+        long timeMillis,
+        Detail detail,
+        String cursor) {
+    /** The data of a change. */
+    public sealed interface Detail {
+        record None() implements Detail {}
+
+        /**
+         * The key's value after the change.
+         *
+         * @param deadlineMillis when the key expires, milliseconds since 1970; 0 for never
+         */
+        record Value(Bytes bytes, long deadlineMillis) implements Detail {}
+
+        /** The value is too long to be part of the change. */
+        record LongValue(long bytes, long deadlineMillis) implements Detail {}
+
+        /** The key is or was a collection, whose content is not part of the change. */
+        record Collection(ValueType type) implements Detail {}
+
+        /** The key was changed again, so the value after this change is unknown. */
+        record Superseded() implements Detail {}
+
+        /** The key was renamed. */
+        record RenamedTo(Bytes target) implements Detail {}
+
+        /** The key received the value of another key, which was renamed. */
+        record RenamedFrom(Bytes source, Detail value) implements Detail {}
+
+        /** The number of messages, events or items. */
+        record Count(long items) implements Detail {}
+
+        /** The change concerns a group of the room. */
+        record InGroup(Bytes group) implements Detail {}
+    }
+
+    private static final int OVERHEAD_BYTES = 512;
+
+    /** One side of a rename without the name of the other: the old key was deleted, the new one was set. */
+    ChangeFeedEntry withoutOther() {
+        boolean renamed = detail instanceof Detail.RenamedTo;
+        return new ChangeFeedEntry(
+                family,
+                renamed ? ChangeOperationNames.DELETED : operation,
+                database,
+                name,
+                shard,
+                sequence,
+                timeMillis,
+                detail instanceof Detail.RenamedFrom from ? from.value() : new Detail.None(),
+                cursor);
+    }
+
+    /** Approximate size in memory, in bytes. */
+    public int weight() {
+        return OVERHEAD_BYTES + name.length() + cursor.length() + weight(detail);
+    }
+
+    private static int weight(Detail detail) {
+        return switch (detail) {
+            case Detail.Value value -> value.bytes().length();
+            case Detail.RenamedFrom renamed -> weight(renamed.value());
+            case Detail.None ignored -> 0;
+            case Detail.Collection ignored -> 0;
+            case Detail.LongValue ignored -> 0;
+            case Detail.Superseded ignored -> 0;
+            case Detail.RenamedTo ignored -> 0;
+            case Detail.Count ignored -> 0;
+            case Detail.InGroup ignored -> 0;
+        };
+    }
+}

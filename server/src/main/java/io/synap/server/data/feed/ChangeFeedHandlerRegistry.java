@@ -1,0 +1,86 @@
+package io.synap.server.data.feed;
+
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.dispatch.UnsubscribeHandlers;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Registers the handlers for the change feed. Confined to one event loop. */
+public final class ChangeFeedHandlerRegistry {
+    private static final String CHANGES = "/api/v1/changes";
+    private static final int LIMIT_DEFAULT = 100;
+
+    private final ChangeFeed feed;
+    private final CommandLimits limits;
+    private final ChangeJsonWriter json = new ChangeJsonWriter();
+    private final ChangeSubscriptionSource changes;
+    private final KeyWatchSubscriptionSource keys;
+
+    /** Adds the commands to the registry. */
+    public ChangeFeedHandlerRegistry(
+            ChangeFeed feed, ShardAccessor access, CommandLimits limits, CommandRegistry registry) {
+        this.feed = feed;
+        this.limits = limits;
+        this.changes = new ChangeSubscriptionSource(feed, json);
+        this.keys = new KeyWatchSubscriptionSource(feed, access, json);
+        registry.add("changes.read", this::read);
+        registry.add("changes.subscribe", call -> call.live().subscribe(call, changes));
+        registry.add("changes.unsubscribe", UnsubscribeHandlers::close);
+        registry.add("kv.watch", call -> call.live().subscribe(call, keys));
+        registry.add("kv.unwatch", UnsubscribeHandlers::close);
+    }
+
+    /** The paths that open a subscription without a command. */
+    public List<SubscriptionRoute> livePaths() {
+        String feedQuery = "cursor?:string family?:string match?:string";
+        String keyQuery = "keys:string cursor?:string from_version?:integer";
+        String feedAbout = "Changes of all families, as they come.";
+        String keyAbout = "Changes of the keys that match, with their values, as they come.";
+        SubscriptionRoute watch = SubscriptionRoute.webSocket("kv.watch", "/ws/kv", keyQuery, keyAbout, keys);
+        return List.of(
+                SubscriptionRoute.webSocket("changes.subscribe", "/ws/changes", feedQuery, feedAbout, changes),
+                watch,
+                watch.published("/kv/ws", keyQuery),
+                SubscriptionRoute.events("changes.subscribe", CHANGES, feedQuery, feedAbout, changes),
+                SubscriptionRoute.events("changes.subscribe", CHANGES + "/live", feedQuery, feedAbout, changes),
+                SubscriptionRoute.events("kv.watch", "/api/v1/kv/live", keyQuery, keyAbout, keys));
+    }
+
+    private void read(CommandCall call) {
+        RequestParameters arguments = call.arguments();
+        long limit = arguments.integer("limit", Math.min(LIMIT_DEFAULT, limits.listMax()));
+        if (limit < 1 || limit > limits.listMax()) {
+            throw JsonObjectReader.invalid("'limit' must be 1 to " + limits.listMax());
+        }
+        long wait = arguments.integer("wait_ms", 0);
+        if (wait < 0) {
+            throw JsonObjectReader.invalid("'wait_ms' is negative");
+        }
+        ChangeFilter filter = ChangeFeedArguments.filter(call);
+        @Nullable String cursor = arguments.textOrNull("cursor");
+        ChangeFeedPosition from = ChangeFeedArguments.position(feed, cursor);
+        if (wait == 0 && (cursor == null || cursor.isEmpty())) {
+            // There can be no change yet. Clients start in this way.
+            write(call.out(), (int) limit, new ChangePage(List.of(), from.cursor()));
+            return;
+        }
+        long waitMillis = Math.min(wait, limits.waitMillisMax());
+        call.await(feed.read(from, filter, (int) limit, waitMillis), page -> write(call.out(), (int) limit, page));
+    }
+
+    private void write(ResultEncoder out, int limit, ChangePage page) {
+        out.beginObject().name("data").beginArray();
+        for (ChangeFeedEntry change : page.changes()) {
+            json.element(out, change);
+        }
+        ListPagination.end(out, limit, page.cursor());
+    }
+}

@@ -1,0 +1,287 @@
+package io.synap.server.data.kv;
+
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.stream.RoomCopier;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.node.OperationBatch;
+import io.synap.server.core.node.RoomKeyspaceAdapter;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.Permission;
+import io.synap.server.data.kv.KvService.Move;
+import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.data.stream.StreamLimits;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Renames, copies and moves a key of any type, or a room that counts as one, as one record of the log. Confined to the
+ * thread of its accessor. The source is in the current database. A {@link SynapException} means that nothing was
+ * changed.
+ */
+public final class KeyMoveService {
+
+    private static final int OPERATIONS_BYTES = 256;
+
+    /** What happens, with the events of the source and of the target. */
+    public enum Kind {
+        RENAME(KeyspaceEventType.RENAME_FROM, KeyspaceEventType.RENAME_TO),
+        MOVE(KeyspaceEventType.MOVE_FROM, KeyspaceEventType.MOVE_TO),
+        COPY(KeyspaceEventType.NONE, KeyspaceEventType.COPY_TO);
+
+        private final KeyspaceEventType from;
+        private final KeyspaceEventType to;
+
+        Kind(KeyspaceEventType from, KeyspaceEventType to) {
+            this.from = from;
+            this.to = to;
+        }
+    }
+
+    /** @param database of the target */
+    public record Order(Kind kind, NativeRange source, NativeRange target, int database, boolean replaces) {
+        private boolean isInOneShard() {
+            return shardOf(source) == shardOf(target);
+        }
+    }
+
+    private final ShardAccessor access;
+    private final OperationBatch batch = new OperationBatch();
+    private final OperationWriter writer = new OperationWriter();
+    private final CollectionOperationWriter collections = new CollectionOperationWriter();
+    private final CollectionCursor items = new CollectionCursor();
+
+    KeyMoveService(ShardAccessor access) {
+        this.access = access;
+    }
+
+    private static int shardOf(NativeRange name) {
+        return HashSlots.shardOf(name.address(), name.length());
+    }
+
+    /** About how much space the log needs. */
+    public long logBytes(Order order) {
+        long content = isInPlace(order, typeOf(order.source())) ? 0 : bytes(order.source(), access.database());
+        return OPERATIONS_BYTES
+                + order.source().length()
+                + order.target().length()
+                + (content > access.transactionLimit().bytesMax() ? 0 : content);
+    }
+
+    /** Null for a room, or if there is nothing. */
+    private @Nullable ValueType typeOf(NativeRange key) {
+        long entry = access.peekEntry(key.address(), key.length());
+        try {
+            return entry == 0 ? null : KeyValueEntry.type(entry);
+        } finally {
+            access.close();
+        }
+    }
+
+    /** Whether the log need not contain the content. The type is null for a room. */
+    private boolean isInPlace(Order order, @Nullable ValueType type) {
+        return order.isInOneShard()
+                && (type == null
+                        ? order.kind() != Kind.COPY
+                        : type != ValueType.STRING && order.database() == access.database());
+    }
+
+    /** The memory that a key or room occupies; 0 if it is absent. */
+    private long bytes(NativeRange key, int database) {
+        int before = access.database();
+        access.select(database);
+        try {
+            long entry = access.peekEntry(key.address(), key.length());
+            StreamRoom room = access.rooms().find(access.openShard(), key.address(), key.length());
+            return entry != 0 ? KeyValueEntry.bytes(entry) : room != null ? RoomCopier.bytes(room) : 0;
+        } finally {
+            access.close();
+            access.select(before);
+        }
+    }
+
+    /** @throws SynapException OUT_OF_MEMORY if a copy does not fit; LIMIT_REACHED if it is too large; NO_PERMISSION */
+    public Move execute(Order order) {
+        if (order.kind() == Kind.COPY) {
+            admit(order);
+        }
+        int database = access.database();
+        access.ensureServing();
+        access.begin(1L << shardOf(order.source()) | 1L << shardOf(order.target()));
+        try {
+            return executeLocked(order, database);
+        } finally {
+            access.select(database);
+            access.commit();
+            batch.clear();
+        }
+    }
+
+    private void admit(Order order) {
+        NativeRange source = order.source();
+        long copied = bytes(source, access.database());
+        long present = bytes(order.target(), order.database());
+        if (copied != 0 && (present == 0 || order.replaces())) {
+            long growth = Math.max(0, copied + order.target().length() - present);
+            if (typeOf(source) == null) {
+                access.admit(growth);
+            } else {
+                access.admitEntry(growth, source.address(), source.length());
+            }
+        }
+    }
+
+    private Move executeLocked(Order order, int database) {
+        NativeRange source = order.source();
+        NativeRange target = order.target();
+        long entry = access.findLocked(source.address(), source.length());
+        StreamRoom room = entry != 0
+                ? null
+                : access.rooms().find(access.shard(shardOf(source)), source.address(), source.length());
+        if (entry == 0 && room == null) {
+            if (order.kind() == Kind.COPY) {
+                access.missed(source.address(), source.length());
+            }
+            return Move.SOURCE_ABSENT;
+        }
+        if (order.database() == database
+                && source.length() == target.length()
+                && RawMemory.same(source.address(), target.address(), source.length())) {
+            return order.kind() == Kind.RENAME && order.replaces() ? Move.DONE : Move.TARGET_EXISTS;
+        }
+        access.select(order.database());
+        if (!order.replaces() && access.existsLocked(target.address(), target.length())) {
+            return Move.TARGET_EXISTS;
+        }
+        access.select(database);
+        if (room == null) {
+            addKey(order, entry);
+        } else {
+            addRoom(order, room);
+        }
+        // The operations have their databases already.
+        access.select(0);
+        access.applyLocked(batch);
+        return Move.DONE;
+    }
+
+    private void addKey(Order order, long entry) {
+        long target = order.target().address();
+        int length = order.target().length();
+        NativeRange source = order.source();
+        long deadline = KeyValueEntry.deadline(entry);
+        if (KeyValueEntry.isString(entry)) {
+            int valueLength = KeyValueEntry.valueLength(entry);
+            int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
+            long operation = batch.reserve(EncodedOperation.prefixLength(flags) + length + (long) valueLength);
+            long at = EncodedOperation.putPrefix(operation, OperationType.SET, flags, length, valueLength, deadline, 0);
+            RawMemory.copy(target, at, length);
+            KeyValueEntry.copyValue(entry, 0, valueLength, at + length);
+            describe(order.database(), order.kind().to);
+        } else if (isInPlace(order, KeyValueEntry.type(entry))) {
+            addToTarget(
+                    order,
+                    collections.copy(KeyValueEntry.type(entry), target, length, source.address(), source.length()),
+                    true);
+        } else {
+            ensureSmall(KeyValueEntry.bytes(entry));
+            try (CollectionCursor all = items.open(access.shard(shardOf(source)), entry, access.now())) {
+                for (long piece; (piece = all.nextPiece(collections, target, length, deadline)) != 0; ) {
+                    addToTarget(order, piece, batch.count() == 0);
+                }
+            }
+        }
+        addRemoval(order, OperationType.DELETE);
+    }
+
+    private void addRoom(Order order, StreamRoom room) {
+        NativeRange target = order.target();
+        Bytes name = Bytes.of(target);
+        boolean isInPlace = isInPlace(order, null);
+        ensureAllowed(order, room);
+        if (!isInPlace) {
+            ensureSmall(RoomCopier.bytes(room));
+        }
+        StreamRoom replaced = access.shard(shardOf(target))
+                .streams()
+                .tables()
+                .of(order.database())
+                .find(name);
+        if (replaced != null && !replaced.isExpired(access.now()) && !order.replaces()) {
+            throw new SynapException(ErrorCode.ROOM_EXISTS);
+        }
+        if (replaced != null) {
+            access.rooms().addRemoval(batch, List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+        }
+        access.select(order.database());
+        if (access.findLocked(target.address(), target.length()) != 0) {
+            batch.add(writer.begin(OperationType.DELETE, name).end());
+            describe(order.database(), KeyspaceEventType.NONE);
+        }
+        access.select(room.database());
+        int first = batch.count();
+        if (isInPlace) {
+            addToTarget(
+                    order,
+                    writer.begin(OperationType.ROOM_MOVE, name)
+                            .putByte(room.database())
+                            .putBytes(Bytes.of(room.name()))
+                            .end(),
+                    true);
+        } else {
+            RoomCopier.write(room, name, writer, part -> addToTarget(order, part, batch.count() == first));
+        }
+        addRemoval(order, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
+    }
+
+    private void ensureAllowed(Order order, StreamRoom room) {
+        RoomKeyspaceAdapter rooms = access.rooms();
+        rooms.require(Permission.READ, room.database(), room.name());
+        rooms.require(Permission.CONFIGURE, order.database(), order.target().toArray());
+        rooms.require(Permission.WRITE, order.database(), order.target().toArray());
+        StreamLimits.checkName(order.target().length());
+        if (order.kind() != Kind.COPY) {
+            rooms.require(Permission.CONFIGURE, room.database(), room.name());
+            if (room.database() == 0
+                    && !rooms.exclusiveGroups(Set.of(Bytes.of(room.name()))).isEmpty()) {
+                throw new SynapException(
+                        ErrorCode.INVALID_ARGUMENT, "exclusive groups read this room; delete them first");
+            }
+        }
+    }
+
+    private void ensureSmall(long bytes) {
+        access.transactionLimit().check(2 * bytes, "without a common hash tag the value is copied, and twice its size");
+    }
+
+    private void addToTarget(Order order, long operation, boolean isFirst) {
+        batch.add(operation);
+        describe(order.database(), isFirst ? order.kind().to : KeyspaceEventType.NONE);
+    }
+
+    private void addRemoval(Order order, byte type) {
+        if (order.kind() != Kind.COPY) {
+            batch.add(type, 0, order.source().address(), order.source().length(), 0, 0, 0, 0);
+            describe(access.database(), order.kind().from);
+        }
+    }
+
+    /** Completes the operation that was added last. */
+    private void describe(int database, KeyspaceEventType event) {
+        EncodedOperation.setDatabase(batch.operation(batch.count() - 1), database);
+        batch.event(event);
+    }
+}

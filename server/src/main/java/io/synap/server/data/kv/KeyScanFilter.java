@@ -1,0 +1,50 @@
+package io.synap.server.data.kv;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.Glob;
+import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.core.value.RequestParameters;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** Which keys a scan is for. Confined to one thread at a time. */
+final class KeyScanFilter {
+    private static final String ALL = "*";
+
+    private final String pattern;
+    private final @Nullable Glob glob;
+    private final byte[] prefix;
+
+    KeyScanFilter(@Nullable String pattern, @Nullable String prefix) {
+        this.pattern = pattern == null ? ALL : pattern;
+        this.glob = this.pattern.equals(ALL) ? null : new Glob(this.pattern.getBytes(StandardCharsets.UTF_8));
+        this.prefix = prefix == null ? new byte[0] : prefix.getBytes(StandardCharsets.UTF_8);
+    }
+
+    static KeyScanFilter of(RequestParameters arguments) {
+        return new KeyScanFilter(arguments.textOrNull("pattern"), arguments.textOrNull("prefix"));
+    }
+
+    boolean matches(long key, int length) {
+        if (length < prefix.length) {
+            return false;
+        }
+        if (prefix.length > 0 && !Arrays.equals(RawMemory.toArray(key, prefix.length), prefix)) {
+            return false;
+        }
+        return glob == null || glob.matches(key, length);
+    }
+
+    void writeTo(DataOutputStream out) throws IOException {
+        GroupRpcCodec.write(out, pattern);
+        GroupRpcCodec.write(out, prefix);
+    }
+
+    static KeyScanFilter read(DataInputStream in) throws IOException {
+        return new KeyScanFilter(GroupRpcCodec.text(in), GroupRpcCodec.text(in));
+    }
+}

@@ -1,0 +1,270 @@
+package io.synap.server.data.kv;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.ValueJson;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the commands {@code kv.*} with the results of the hivellm/synap-compatible API, for the envelope and the
+ * short routes. Confined to one event loop.
+ */
+final class KvHandlers {
+
+    private final KvServiceAdapter store;
+    private final MultiKeyOperations batches;
+    private final KvReplyWriter replies;
+    private final NativeByteString part = new NativeByteString();
+
+    KvHandlers(KvServiceAdapter store, MultiKeyOperations batches, KvReplyWriter replies) {
+        this.store = store;
+        this.batches = batches;
+        this.replies = replies;
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("kv.get", this::get)
+                .add("kv.set", call -> set(call, call.payload(), 0))
+                .add("kv.setnx", call -> set(call, call.payload(), OperationFlags.IF_ABSENT))
+                .add("kv.setex", call -> set(call, TtlArgumentParser.required(call.payload()), 0))
+                .add("kv.psetex", call -> set(call, TtlArgumentParser.inMillis(call.payload()), 0))
+                .add("kv.getset", this::getSet)
+                .add("kv.getdel", this::getDelete)
+                .add("kv.getex", this::getAndExpire)
+                .add("kv.mset", call -> setAll(call, false))
+                .add("kv.msetnx", call -> setAll(call, true))
+                .add("kv.mget", this::getAll)
+                .add("kv.append", this::append)
+                .add("kv.strlen", this::length)
+                .add("kv.getrange", this::range)
+                .add("kv.substr", this::range)
+                .add("kv.setrange", this::setRange)
+                .add("kv.incr", call -> increment(call, false))
+                .add("kv.incrby", call -> increment(call, false))
+                .add("kv.decr", call -> increment(call, true))
+                .add("kv.decrby", call -> increment(call, true))
+                .add("kv.incrbyfloat", this::incrementFloat)
+                .add("kv.scan", this::scan)
+                .add("kv.keys", this::keys)
+                .add("kv.dbsize", this::size)
+                .add("kv.flushdb", this::flush)
+                .add("kv.flushall", this::flush)
+                .add("kv.stats", call -> replies.stats(call.out()));
+    }
+
+    private void set(CommandCall call, JsonObjectReader fields, int condition) {
+        store.key(call);
+        ValueJson.read(fields, store.value);
+        long now = store.now();
+        long expiry = TtlArgumentParser.readExpiry(fields.find("expiry"), now);
+        KvSetOptions options =
+                KvSetOptions.of(fields, now).with(condition).until(expiry).checked();
+        if (options.returnsOld()) {
+            call.allowed().requireToo(Permission.READ, store.key);
+        }
+        OperationOutcome outcome = store.set(options);
+        ResultEncoder out = call.out().beginObject().name("success").flag(true);
+        ValueJson.key(out, store.key);
+        out.name("written").flag(outcome.done()).name("version").number(outcome.version());
+        NativeByteString old = store.old();
+        if (fields.flag("get") && old != null) {
+            out.name("old_value");
+            ValueJson.natural(out, old.address(), old.length());
+        }
+        out.endObject();
+    }
+
+    /** Returns the value as a string; with {@code version} an object with the value and its version. */
+    private void get(CommandCall call) {
+        store.key(call);
+        LargeValueBody.Form form = "bytes".equals(call.arguments().textOrNull("type"))
+                ? LargeValueBody.Form.OCTETS
+                : LargeValueBody.Form.TEXT;
+        boolean versioned = call.arguments().flag("version");
+        boolean found = store.readString(entry -> {
+            if (KeyValueEntry.isLarge(entry)) {
+                call.stream(
+                        versioned ? replies.retainDescribed(entry) : replies.retain(entry, form, KvReplyWriter.BARE));
+            } else if (versioned) {
+                replies.described(call.out(), entry);
+            } else {
+                replies.bare(call.out(), entry, form);
+            }
+        });
+        if (!found) {
+            call.absent("Key not found");
+        }
+    }
+
+    private void increment(CommandCall call, boolean down) {
+        store.key(call);
+        JsonObjectReader payload = call.payload();
+        // Some SDKs of the hivellm/synap-compatible API use the name 'delta'.
+        long amount = payload.integer(payload.has("amount") ? "amount" : "delta", 1);
+        if (down && amount == Long.MIN_VALUE) {
+            throw new SynapException(ErrorCode.OVERFLOW);
+        }
+        OperationOutcome outcome = store.increment(down ? -amount : amount);
+        KvReplyWriter.sum(call, outcome);
+    }
+
+    private void incrementFloat(CommandCall call) {
+        store.key(call);
+        ValueJson.read(call.payload().any("amount"), store.value);
+        replies.decimalSum(call, store.incrementFloat());
+    }
+
+    private void append(CommandCall call) {
+        store.key(call);
+        ValueJson.read(call.payload(), store.value);
+        KvReplyWriter.length(call, store.append());
+    }
+
+    private void setRange(CommandCall call) {
+        store.key(call);
+        long offset = call.payload().integer("offset");
+        ValueJson.read(call.payload(), store.value);
+        KvReplyWriter.length(call, store.setRange(offset));
+    }
+
+    private void length(CommandCall call) {
+        store.key(call);
+        replies.length(call.out());
+    }
+
+    /** Returns a part of the value; an empty part counts as absent. */
+    private void range(CommandCall call) {
+        store.key(call);
+        RequestParameters arguments = call.arguments();
+        @Nullable NativeByteString found = replies.range(arguments.integer("start"), arguments.integer("end"), part);
+        if (found == null || found.length() == 0) {
+            call.absent("Key not found or range empty");
+        } else {
+            ValueJson.bare(call.out(), found.address(), found.length());
+        }
+    }
+
+    private void getSet(CommandCall call) {
+        store.key(call);
+        ValueJson.read(call.payload(), store.value);
+        store.set(KvSetOptions.PLAIN.with(OperationFlags.RETURN_OLD));
+        ValueJson.bareOrNull(call.out(), store.old());
+    }
+
+    private void getDelete(CommandCall call) {
+        store.key(call);
+        store.delete(-1, true);
+        ValueJson.bareOrNull(call.out(), store.old());
+    }
+
+    /** Returns the value and changes its deadline, or removes it with {@code persist}. */
+    private void getAndExpire(CommandCall call) {
+        long deadline = TtlArgumentParser.read(call.payload(), store.now());
+        boolean persist = call.payload().flag("persist");
+        if (deadline != 0 && persist) {
+            throw JsonObjectReader.invalid("'persist' and a deadline exclude each other");
+        }
+        if (deadline == 0 && !persist) {
+            get(call);
+            return;
+        }
+        store.key(call);
+        if (store.readAndExpire(deadline)) {
+            ValueJson.bareOrNull(call.out(), store.old());
+        } else {
+            call.absent("Key not found");
+        }
+    }
+
+    private void setAll(CommandCall call, boolean onlyIfAllAbsent) {
+        boolean done = batches.set(call, call.payload(), onlyIfAllAbsent) >= 0;
+        call.out().beginObject().name("success").flag(done).endObject();
+    }
+
+    private void getAll(CommandCall call) {
+        JsonNode keys = batches.keys(call);
+        ResultEncoder out = call.out().beginObject().name("values").beginArray();
+        IncrementalReply reading = batches.reading(keys, (target, entry) -> {
+            if (entry == 0) {
+                target.nullValue();
+            } else {
+                ValueJson.natural(target, replies.values.address(entry), KeyValueEntry.valueLength(entry));
+            }
+        });
+        if (!reading.write(out)) {
+            call.defer(reading);
+        }
+    }
+
+    private void scan(CommandCall call) {
+        JsonObjectReader payload = call.payload();
+        // Clients without support for cursors expect all keys in one page, so only the limit ends a page early.
+        list(call, payload.textOrNull("cursor"), batches.limit(payload));
+    }
+
+    private void keys(CommandCall call) {
+        list(call, null, Integer.MAX_VALUE);
+    }
+
+    private void list(CommandCall call, @Nullable String cursor, int limit) {
+        KeyScanFilter filter = KeyScanFilter.of(call.payload());
+        ShardAccessor access = store.access();
+        if (store.servesAll()) {
+            KeyScanPageWriter scan = new KeyScanPageWriter(
+                    access,
+                    call.allowed(),
+                    filter,
+                    cursor,
+                    limit,
+                    KeyScanPageWriter.WHOLE,
+                    KvHandlers::writeName,
+                    KvHandlers::endNames);
+            call.out().beginObject().name("keys").beginArray();
+            call.defer(scan);
+            return;
+        }
+        call.await(KeyspaceScatterGather.scan(access, call.allowed(), filter, cursor, limit), page -> {
+            ResultEncoder out = call.out().beginObject().name("keys").beginArray();
+            page.keys().forEach(key -> replies.key(out, key));
+            endNames(out, page.keys().size(), page.cursor());
+        });
+    }
+
+    private static void writeName(ResultEncoder out, long entry) {
+        ValueJson.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+    }
+
+    private static void endNames(ResultEncoder out, int count, @Nullable String cursor) {
+        out.endArray().name("count").number(count);
+        out.name("cursor").any(cursor).endObject();
+    }
+
+    private void size(CommandCall call) {
+        Consumer<Long> reply =
+                size -> call.out().beginObject().name("size").number(size).endObject();
+        if (store.servesAll()) {
+            reply.accept(replies.keyCount());
+        } else {
+            call.await(KeyspaceScatterGather.count(store.access()), reply);
+        }
+    }
+
+    private void flush(CommandCall call) {
+        replies.flush(call);
+    }
+}

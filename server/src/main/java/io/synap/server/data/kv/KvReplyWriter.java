@@ -1,0 +1,300 @@
+package io.synap.server.data.kv;
+
+import io.synap.engine.StorageEngine;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.node.KeyCounts;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.ValueJson;
+import io.synap.server.data.kv.KvService.Move;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Reads keys and writes results that several commands have in common. Confined to one event loop. */
+public final class KvReplyWriter {
+    /** The largest integer that JavaScript represents exactly, as all smaller ones. */
+    private static final long EXACT_MAX = (1L << 53) - 1;
+
+    private final KvServiceAdapter store;
+    private final NativeByteString gathered = new NativeByteString();
+    private final StorageEngine engine;
+    private final ServerAdmin admin;
+    private final RandomGenerator random;
+    final KvValueReader values = new KvValueReader();
+
+    KvReplyWriter(KvServiceAdapter store, StorageEngine engine, ServerAdmin admin, RandomGenerator random) {
+        this.store = store;
+        this.engine = engine;
+        this.admin = admin;
+        this.random = random;
+    }
+
+    static SynapException notFound() {
+        return new SynapException(ErrorCode.KEY_NOT_FOUND);
+    }
+
+    /** Retains the large value of an open entry, to be sent after the shard's lock is released. */
+    public LargeValueBody retain(long entry, LargeValueBody.Form form, LargeValueBody.Frame frame) {
+        return new LargeValueBody(store.access().openShard().retainLarge(entry), form, frame);
+    }
+
+    /** Writes a value as a string or an array of numbers; bytes that are not text as an object with base64. */
+    void bare(ResultEncoder out, long entry, LargeValueBody.Form form) {
+        long address = values.address(entry);
+        int length = KeyValueEntry.valueLength(entry);
+        if (form == LargeValueBody.Form.OCTETS) {
+            out.beginArray().octets(address, length);
+            out.endArray();
+        } else {
+            ValueJson.bare(out, address, length);
+        }
+    }
+
+    /** Writes a value with its key, version and remaining time to live. */
+    public void described(ResultEncoder out, long entry) {
+        out.beginObject();
+        ValueJson.key(out, store.key);
+        ValueJson.field(out, "value", KeyValueEntry.value(entry), KeyValueEntry.valueLength(entry));
+        LargeValueJsonFrame.ending(out, KeyValueEntry.version(entry), ttlMillis(entry));
+    }
+
+    /** As {@link #described}, for a large value that is sent after the shard's lock is released. */
+    public LargeValueBody retainDescribed(long entry) {
+        return retain(
+                entry,
+                LargeValueBody.Form.TEXT,
+                new LargeValueJsonFrame(store.key.toArray(), KeyValueEntry.version(entry), ttlMillis(entry)));
+    }
+
+    /** The JSON around a large value that is sent as a string. */
+    static final LargeValueBody.Frame BARE = new LargeValueBody.Frame() {
+        @Override
+        public void before(ResultEncoder out, boolean text) {
+            if (!text && !out.isBinary()) {
+                out.beginObject().name("encoding").text("base64").name("value_base64");
+            }
+        }
+
+        @Override
+        public void after(ResultEncoder out, boolean text) {
+            if (!text && !out.isBinary()) {
+                out.endObject();
+            }
+        }
+    };
+
+    /** Writes a sum and its version; also as text if JavaScript would round the number. */
+    static void sum(CommandCall call, OperationOutcome outcome) {
+        call.version(outcome.version());
+        long sum = outcome.number();
+        ResultEncoder out = call.out().beginObject();
+        out.name("value").number(sum);
+        if (sum > EXACT_MAX || sum < -EXACT_MAX) {
+            out.name("value_text").text(Long.toString(sum));
+        }
+        out.name("version").number(outcome.version()).endObject();
+    }
+
+    /** Writes the new length of a value and its version. */
+    static void length(CommandCall call, OperationOutcome outcome) {
+        call.version(outcome.version());
+        call.out()
+                .beginObject()
+                .name("length")
+                .number(outcome.number())
+                .name("version")
+                .number(outcome.version())
+                .endObject();
+    }
+
+    /** Writes a decimal sum as text, and its version. */
+    void decimalSum(CommandCall call, OperationOutcome outcome) {
+        call.version(outcome.version());
+        ResultEncoder out = call.out().beginObject().name("value");
+        ValueJson.bareOrNull(out, store.old());
+        out.name("version").number(outcome.version()).endObject();
+    }
+
+    /** Writes the length of the value; 0 if the key is absent. */
+    void length(ResultEncoder out) {
+        out.beginObject().name("length").number(store.valueLength()).endObject();
+    }
+
+    /** Writes the deadline in all units, null if there is none. Returns whether the key exists. */
+    boolean deadline(ResultEncoder out) {
+        long[] deadline = new long[1];
+        boolean found = store.peek(entry -> deadline[0] = store.deadline(entry));
+        long at = deadline[0];
+        long millis = Math.max(0, at - store.now());
+        out.name("ttl").any(at == 0 ? null : seconds(millis));
+        out.name("ttl_ms").any(at == 0 ? null : millis);
+        out.name("expire_at").any(at == 0 ? null : seconds(at));
+        out.name("expire_at_ms").any(at == 0 ? null : at);
+        return found;
+    }
+
+    /** Writes the result of a rename or a copy, or throws its error. */
+    void moved(ResultEncoder out, Move move) {
+        switch (move) {
+            case DONE -> {}
+            case SOURCE_ABSENT -> throw notFound();
+            case TARGET_EXISTS -> throw new SynapException(ErrorCode.KEY_EXISTS);
+        }
+        out.beginObject().name("success").flag(true).name("source");
+        ValueJson.bare(out, store.key.address(), store.key.length());
+        out.name("destination");
+        ValueJson.bare(out, store.destination.address(), store.destination.length());
+        out.endObject();
+    }
+
+    /** The remaining time to live in milliseconds; -1 if there is no deadline. */
+    long ttlMillis(long entry) {
+        long deadline = store.deadline(entry);
+        return deadline == 0 ? -1 : Math.max(0, deadline - store.now());
+    }
+
+    /** Converts milliseconds to seconds and rounds as Redis does. */
+    static long seconds(long millis) {
+        return millis / 1000 + (millis % 1000 + 500) / 1000;
+    }
+
+    /**
+     * Reads a part of the value. Both ends are included, and a negative index counts from the end. Null if the key is
+     * absent.
+     */
+    @Nullable
+    NativeByteString range(long start, long end, NativeByteString target) {
+        boolean found = store.readString(entry -> {
+            long length = KeyValueEntry.valueLength(entry);
+            long from = Math.max(0, start < 0 ? length + start : start);
+            long to = Math.min(length - 1, end < 0 ? length + end : end);
+            int count = (int) Math.max(0, to - from + 1);
+            long place = target.reserve(count);
+            if (count > 0) {
+                KeyValueEntry.copyValue(entry, (int) from, count, place);
+            }
+        });
+        return found ? target : null;
+    }
+
+    /** The key's version; 0 if the key is absent. */
+    public long version() {
+        long[] version = new long[1];
+        store.inspect(entry -> version[0] = KeyValueEntry.version(entry));
+        return version[0];
+    }
+
+    public boolean exists() {
+        return store.peek(entry -> {});
+    }
+
+    String type() {
+        String[] type = {"none"};
+        store.peek(entry -> type[0] = KeyValueEntry.type(entry).text());
+        return type[0];
+    }
+
+    void key(ResultEncoder out, Bytes key) {
+        ValueJson.bare(out, gathered.set(key.toArray()).address(), gathered.length());
+    }
+
+    /** Deletes all keys, and answers their number. */
+    void flush(CommandCall call) {
+        Consumer<Long> reply =
+                count -> call.out().beginObject().name("flushed").number(count).endObject();
+        if (store.servesAll()) {
+            reply.accept(store.flush());
+        } else {
+            store.access().ensureServing();
+            call.await(KeyspaceScatterGather.flush(store.access()), reply);
+        }
+    }
+
+    /** Answers with a random key of any shard group. */
+    void randomKey(CommandCall call) {
+        if (store.servesAll()) {
+            randomKey(call.out().beginObject().name("key"));
+            call.out().endObject();
+            return;
+        }
+        call.await(KeyspaceScatterGather.random(store.access(), random.nextLong()), found -> {
+            ResultEncoder out = call.out().beginObject().name("key");
+            found.ifPresentOrElse(key -> key(out, key), out::nullValue);
+            out.endObject();
+        });
+    }
+
+    /** Writes a random key; null if there is none. */
+    private void randomKey(ResultEncoder out) {
+        int before = out.size();
+        store.access()
+                .randomEntry(
+                        random.nextLong(),
+                        entry -> ValueJson.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
+        if (out.size() == before) {
+            out.nullValue();
+        }
+    }
+
+    /** The memory that the key and its value occupy, in bytes; 0 if the key is absent. */
+    long usage() {
+        long[] bytes = new long[1];
+        store.inspect(entry -> bytes[0] = KeyValueEntry.bytes(entry));
+        return bytes[0];
+    }
+
+    void memoryUsage(ResultEncoder out) {
+        long bytes = usage();
+        out.beginObject();
+        ValueJson.key(out, store.key);
+        out.name("bytes").number(bytes).name("human").text(human(bytes)).endObject();
+    }
+
+    private static String human(long bytes) {
+        if (bytes < 1024) {
+            return bytes + "B";
+        }
+        long tenths = bytes * 10 / (bytes < 1 << 20 ? 1 << 10 : 1 << 20);
+        return tenths / 10 + "." + tenths % 10 + (bytes < 1 << 20 ? "KB" : "MB");
+    }
+
+    long keyCount() {
+        return store.access().keyCount();
+    }
+
+    void stats(ResultEncoder out) {
+        ServerAdmin.KvCounts counts = admin.kvCounts();
+        long reads = counts.hits() + counts.misses();
+        out.beginObject()
+                .name("total_keys")
+                .number(keyCount())
+                .name("expiring_keys")
+                .number(KeyCounts.of(store.access(), 0).expiring())
+                .name("total_memory_bytes")
+                .number(engine.usedBytes())
+                .name("operations")
+                .beginObject()
+                .name("gets")
+                .number(counts.gets())
+                .name("sets")
+                .number(counts.sets())
+                .name("dels")
+                .number(counts.dels())
+                .name("hits")
+                .number(counts.hits())
+                .name("misses")
+                .number(counts.misses())
+                .endObject()
+                .name("hit_rate")
+                .fraction(reads == 0 ? 0 : (double) counts.hits() / reads)
+                .endObject();
+    }
+}

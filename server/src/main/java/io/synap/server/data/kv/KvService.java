@@ -1,0 +1,217 @@
+package io.synap.server.data.kv;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.node.OperationBatch;
+import io.synap.server.core.node.ShardAccessor;
+
+/**
+ * The key-value service for all transports. Confined to the thread of its accessor. Arguments must stay valid during
+ * the call; an outcome is valid until the next call.
+ *
+ * <p>A {@link SynapException} means that nothing was changed.
+ */
+public final class KvService {
+    /** The result of a rename or a copy. */
+    public enum Move {
+        DONE,
+        SOURCE_ABSENT,
+        TARGET_EXISTS
+    }
+
+    private final ShardAccessor access;
+    private final KeyMoveService moves;
+    private final OperationBatch batch = new OperationBatch();
+
+    public KvService(ShardAccessor access) {
+        this.access = access;
+        this.moves = new KeyMoveService(access);
+    }
+
+    public ShardAccessor access() {
+        return access;
+    }
+
+    /**
+     * Sets a key.
+     *
+     * @param flags IF_ABSENT, IF_PRESENT, IF_VERSION, KEEP_DEADLINE and RETURN_OLD of {@link OperationFlags}
+     * @param deadline in the node's time, 0 for none
+     * @param version the version that the key must have with IF_VERSION; 0 if it must be absent
+     */
+    public OperationOutcome set(
+            NativeRange key, NativeRange value, int flags, long deadline, long version, ValueSink old) {
+        int all = withVersion(flags) | withDeadline(deadline);
+        return write(OperationType.SET, all, key, value.address(), value.length(), deadline, version, old);
+    }
+
+    /** Deletes a key; the flags can be IF_VERSION and RETURN_OLD. */
+    public OperationOutcome delete(NativeRange key, int flags, long version, ValueSink old) {
+        return write(OperationType.DELETE, withVersion(flags), key, 0, 0, 0, version, old);
+    }
+
+    private static int withVersion(int flags) {
+        return (flags & OperationFlags.IF_VERSION) != 0 ? flags | OperationFlags.HAS_ARGUMENT : flags;
+    }
+
+    private static int withDeadline(long deadline) {
+        return deadline != 0 ? OperationFlags.HAS_DEADLINE : 0;
+    }
+
+    /** Sets the deadline of a key; the condition can be IF_ABSENT, IF_PRESENT, IF_LATER and IF_EARLIER. */
+    public OperationOutcome expire(NativeRange key, long deadline, int condition) {
+        int flags = condition | OperationFlags.HAS_DEADLINE;
+        return write(OperationType.EXPIRE, flags, key, 0, 0, deadline, 0, ShardAccessor.noSink());
+    }
+
+    /**
+     * Reads a key and changes its deadline in one step; a deadline of 0 removes it. Returns false if the key is absent. If the
+     * reader throws, nothing was changed.
+     */
+    public boolean readAndExpire(NativeRange key, long deadline, ValueSink reader) {
+        long address = key.address();
+        int length = key.length();
+        long shard = 1L << HashSlots.shardOf(address, length);
+        access.ensureServing();
+        access.lock(shard);
+        try {
+            long entry = access.findLocked(address, length, ValueType.STRING);
+            if (entry == 0) {
+                access.missed(address, length);
+                return false;
+            }
+            reader.value(entry);
+            batch.clear();
+            batch.add(OperationType.EXPIRE, withDeadline(deadline), address, length, 0, 0, deadline, 0);
+            access.applyLocked(batch);
+            return true;
+        } finally {
+            access.unlock(shard);
+        }
+    }
+
+    /** Returns the entry, or throws WRONG_TYPE if it is a collection. */
+    public static long requireString(long entry) {
+        if (!KeyValueEntry.isString(entry)) {
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+        return entry;
+    }
+
+    /** Removes the deadline of a key. */
+    public OperationOutcome persist(NativeRange key) {
+        return write(OperationType.EXPIRE, 0, key, 0, 0, 0, 0, ShardAccessor.noSink());
+    }
+
+    public OperationOutcome increment(NativeRange key, long delta) {
+        return write(OperationType.INCREMENT, OperationFlags.HAS_ARGUMENT, key, 0, 0, 0, delta, ShardAccessor.noSink());
+    }
+
+    /** Adds a decimal number, which is text; the sink receives the new value. */
+    public OperationOutcome incrementFloat(NativeRange key, NativeRange delta, ValueSink result) {
+        return write(OperationType.INCREMENT_FLOAT, 0, key, delta.address(), delta.length(), 0, 0, result);
+    }
+
+    public OperationOutcome append(NativeRange key, NativeRange value) {
+        return write(OperationType.APPEND, 0, key, value.address(), value.length(), 0, 0, ShardAccessor.noSink());
+    }
+
+    public OperationOutcome setRange(NativeRange key, long offset, NativeRange value) {
+        int flags = OperationFlags.HAS_ARGUMENT;
+        return write(
+                OperationType.SET_RANGE,
+                flags,
+                key,
+                value.address(),
+                value.length(),
+                0,
+                offset,
+                ShardAccessor.noSink());
+    }
+
+    /**
+     * Takes from the rate limiter under a key, if enough is left. A quantity of 0 only reads.
+     *
+     * @throws SynapException WRONG_TYPE if the key holds something else
+     */
+    public RateLimit.Taken take(NativeRange key, RateLimit limit, long quantity) {
+        int length = key.length();
+        int flags = OperationFlags.HAS_ARGUMENT;
+        long operation = access.scratch(EncodedOperation.prefixLength(flags) + length + (long) Long.BYTES);
+        long at = EncodedOperation.putPrefix(
+                operation, OperationType.TAKE, flags, length, Long.BYTES, 0, limit.costNanos(quantity));
+        RawMemory.copy(key.address(), at, length);
+        RawMemory.putLong(at + length, limit.capacityNanos());
+        OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
+        ErrorCode rejection = outcome.rejection();
+        if (rejection != null) {
+            throw new SynapException(rejection);
+        }
+        return limit.taken(outcome.done() || quantity == 0, quantity, outcome.number());
+    }
+
+    /** Starts a batch; {@link #addToSetAll} adds keys and {@link #setAll} sets them. */
+    public void beginSetAll() {
+        batch.clear();
+    }
+
+    public void addToSetAll(NativeRange key, NativeRange value, long deadline) {
+        batch.add(
+                OperationType.SET,
+                withDeadline(deadline),
+                key.address(),
+                key.length(),
+                value.address(),
+                value.length(),
+                deadline,
+                0);
+    }
+
+    /** Sets all keys of the batch in one step. Returns false, and sets none, if one exists that must be absent. */
+    public boolean setAll(boolean onlyIfAllAbsent) {
+        try {
+            return access.writeAll(batch, onlyIfAllAbsent);
+        } finally {
+            batch.clear();
+        }
+    }
+
+    /** RENAME, COPY and MOVE. */
+    public KeyMoveService moves() {
+        return moves;
+    }
+
+    /** Deletes all keys and returns their number. */
+    public long flushAll() {
+        long operation = access.scratch(EncodedOperation.PREFIX_BYTES_MAX);
+        EncodedOperation.putPrefix(operation, OperationType.FLUSH, 0, 0, 0, 0, 0);
+        return access.flushAll(operation);
+    }
+
+    private OperationOutcome write(
+            byte type,
+            int flags,
+            NativeRange key,
+            long value,
+            int valueLength,
+            long deadline,
+            long argument,
+            ValueSink sink) {
+        int keyLength = key.length();
+        long operation = access.scratch(EncodedOperation.prefixLength(flags) + keyLength + (long) valueLength);
+        long at = EncodedOperation.putPrefix(operation, type, flags, keyLength, valueLength, deadline, argument);
+        RawMemory.copy(key.address(), at, keyLength);
+        RawMemory.copy(value, at + keyLength, valueLength);
+        return access.write(operation, sink);
+    }
+}

@@ -1,0 +1,302 @@
+package io.synap.server.data.kv;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.kv.KvService.Move;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adapts the key-value service for the handlers: it reads arguments into {@link #key}, {@link #destination} and
+ * {@link #value}, and turns rejections into exceptions. Confined to one event loop.
+ */
+public final class KvServiceAdapter {
+    private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
+
+    public final NativeByteString key = new NativeByteString();
+    final NativeByteString destination = new NativeByteString();
+    public final NativeByteString value = new NativeByteString();
+
+    private final KvService commands;
+    private final ShardAccessor access;
+    private final NativeByteString old = new NativeByteString();
+    private boolean oldPresent;
+    private final ValueSink keepOld = this::keepOld;
+    private boolean isString;
+    private final EntryVisitor noteType = entry -> isString = KeyValueEntry.isString(entry);
+    private final ValueSink noteOld = entry -> oldPresent = true;
+
+    KvServiceAdapter(KvService commands) {
+        this.commands = commands;
+        this.access = commands.access();
+    }
+
+    ShardAccessor access() {
+        return access;
+    }
+
+    /** The wall clock's time, which clients use for deadlines. */
+    public long now() {
+        return access.toWall(access.now());
+    }
+
+    /** The deadline of an entry by the wall clock; 0 for none. */
+    long deadline(long entry) {
+        return access.toWall(KeyValueEntry.deadline(entry));
+    }
+
+    /** Converts a deadline from the wall clock to the node's time; 0 stands for none. */
+    long stored(long deadline) {
+        return deadline == 0 ? 0 : access.ofWall(deadline);
+    }
+
+    void key(CommandCall call) {
+        call.key(key, "key");
+        check(key);
+    }
+
+    /** Checks a key that the caller has written into {@link #key}. */
+    public void checkKey(ResourceAccessFilter allowed) {
+        check(key);
+        allowed.require(key);
+    }
+
+    /** Reads the first of two keys, which the hivellm/synap-compatible API names {@code source}. */
+    void source(CommandCall call) {
+        call.key(key, "source", "key");
+        check(key);
+    }
+
+    void key(String name) {
+        check(key.set(name));
+    }
+
+    void key(JsonNode name) {
+        JsonObjectReader.take(name, "keys", key);
+        check(key);
+    }
+
+    void key(JsonObjectReader fields) {
+        fields.text("key", key);
+        check(key);
+    }
+
+    void destination(CommandCall call) {
+        call.payload().text("destination", destination);
+        check(destination);
+        call.allowed().require(destination);
+    }
+
+    private static void check(NativeByteString name) {
+        if (name.length() > EncodedOperation.KEY_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.KEY_TOO_LARGE, "the key exceeds " + EncodedOperation.KEY_BYTES_MAX + " bytes");
+        }
+    }
+
+    /** The value that the last write replaced or deleted, if it was requested; null if there was none. */
+    @Nullable
+    public NativeByteString old() {
+        return oldPresent ? old : null;
+    }
+
+    /** Whether the key existed before the last {@link #setAndNote}. */
+    public boolean wasPresent() {
+        return oldPresent;
+    }
+
+    /** Sets the key. The outcome is not done if the condition does not hold. */
+    OperationOutcome set(KvSetOptions options) {
+        if (options.returnsOld()) {
+            access.readsOld();
+        }
+        return set(options, options.flags(), options.returnsOld() ? keepOld : ShardAccessor.noSink());
+    }
+
+    /** As {@link #set}, for use with {@link #wasPresent}. */
+    public OperationOutcome setAndNote(KvSetOptions options) {
+        if (options.returnsOld()) {
+            return set(options);
+        }
+        // An operation that asks for the old value does not replace a collection.
+        boolean collection = inspect(noteType) && !isString;
+        OperationOutcome outcome =
+                set(options, options.flags() | (collection ? 0 : OperationFlags.RETURN_OLD), noteOld);
+        oldPresent |= collection;
+        return outcome;
+    }
+
+    private OperationOutcome set(KvSetOptions options, int flags, ValueSink sink) {
+        ensureLogCapacity(value.length());
+        oldPresent = false;
+        return checked(commands.set(key, value, flags, stored(options.deadline()), options.version(), sink));
+    }
+
+    /**
+     * Deletes the key.
+     *
+     * @param version -1 for any
+     */
+    public boolean delete(long version, boolean returnOld) {
+        ensureLogCapacity(0);
+        oldPresent = false;
+        int flags = (version >= 0 ? OperationFlags.IF_VERSION : 0) | (returnOld ? OperationFlags.RETURN_OLD : 0);
+        if (returnOld) {
+            access.readsOld();
+        }
+        return checked(commands.delete(key, flags, Math.max(0, version), returnOld ? keepOld : ShardAccessor.noSink()))
+                .done();
+    }
+
+    OperationOutcome increment(long delta) {
+        ensureLogCapacity(0);
+        return checked(commands.increment(key, delta));
+    }
+
+    /** Adds the decimal number in {@link #value}; the sum is in {@link #old}. */
+    OperationOutcome incrementFloat() {
+        ensureLogCapacity(value.length());
+        return checked(commands.incrementFloat(key, value, keepOld));
+    }
+
+    OperationOutcome append() {
+        ensureLogCapacity(value.length());
+        return checked(commands.append(key, value));
+    }
+
+    OperationOutcome setRange(long offset) {
+        ensureLogCapacity(value.length());
+        return checked(commands.setRange(key, offset, value));
+    }
+
+    /** Takes from the rate limiter under the key. */
+    RateLimit.Taken take(RateLimit limit, long quantity) {
+        ensureLogCapacity(Long.BYTES);
+        return commands.take(key, limit, quantity);
+    }
+
+    /** Sets a deadline if a condition of {@link OperationFlags} holds. */
+    OperationOutcome expire(long deadline, int condition) {
+        ensureLogCapacity(0);
+        return checked(commands.expire(key, stored(deadline), condition));
+    }
+
+    /**
+     * Reads the value into {@link #old} and changes the deadline in one step; 0 removes it. Returns false if the key is
+     * absent.
+     */
+    boolean readAndExpire(long deadline) {
+        ensureLogCapacity(0);
+        oldPresent = false;
+        return commands.readAndExpire(key, stored(deadline), keepOld);
+    }
+
+    OperationOutcome persist() {
+        ensureLogCapacity(0);
+        return checked(commands.persist(key));
+    }
+
+    /** Renames {@link #key} to {@link #destination}. */
+    Move rename(boolean onlyIfAbsent) {
+        return move(KeyMoveService.Kind.RENAME, !onlyIfAbsent);
+    }
+
+    Move copy(boolean replace) {
+        return move(KeyMoveService.Kind.COPY, replace);
+    }
+
+    KvService commands() {
+        return commands;
+    }
+
+    /** Whether this shard group has all keys. */
+    boolean servesAll() {
+        return access().groups().servesAll();
+    }
+
+    long flush() {
+        // The log record has a part for each shard.
+        ensureLogCapacity(64L * OVERHEAD_BYTES);
+        return commands.flushAll();
+    }
+
+    /** Reads the entry of {@link #key} under its shard's lock; false if the key is absent. */
+    public boolean read(EntryVisitor reader) {
+        return visit(access.openEntry(key.address(), key.length()), reader, true);
+    }
+
+    /** As {@link #read}; throws WRONG_TYPE if the key is a collection. */
+    public boolean readString(EntryVisitor reader) {
+        return read(entry -> reader.entry(KvService.requireString(entry)));
+    }
+
+    /** As {@link #read}, but does not count as a use of the value. */
+    boolean peek(EntryVisitor reader) {
+        return visit(access.peekEntry(key.address(), key.length()), reader, true);
+    }
+
+    /** As {@link #peek}, but does not notify subscribers of a miss. */
+    boolean inspect(EntryVisitor reader) {
+        return visit(access.peekEntry(key.address(), key.length()), reader, false);
+    }
+
+    /** Passes an open entry to the reader and closes it. */
+    private boolean visit(long entry, EntryVisitor reader, boolean tellsMiss) {
+        try {
+            if (entry != 0) {
+                reader.entry(entry);
+            } else if (tellsMiss) {
+                access.missed(key.address(), key.length());
+            }
+            return entry != 0;
+        } finally {
+            access.close();
+        }
+    }
+
+    /** Delays the command until the log has capacity for an operation with the key and that many more bytes. */
+    void ensureLogCapacity(long bytes) {
+        if (!access.hasLogSpace(bytes + key.length() + OVERHEAD_BYTES)) {
+            throw new LogFullException();
+        }
+    }
+
+    /** The length of the value; 0 if the key is absent. */
+    int valueLength() {
+        int[] length = new int[1];
+        peek(entry -> length[0] = KeyValueEntry.valueLength(KvService.requireString(entry)));
+        return length[0];
+    }
+
+    private Move move(KeyMoveService.Kind kind, boolean replaces) {
+        KeyMoveService.Order order = new KeyMoveService.Order(kind, key, destination, 0, replaces);
+        ensureLogCapacity(commands.moves().logBytes(order));
+        return commands.moves().execute(order);
+    }
+
+    private void keepOld(long entry) {
+        oldPresent = true;
+        int length = KeyValueEntry.valueLength(entry);
+        KeyValueEntry.copyValue(entry, 0, length, old.reserve(length));
+    }
+
+    private static OperationOutcome checked(OperationOutcome outcome) {
+        ErrorCode rejection = outcome.rejection();
+        if (rejection != null) {
+            throw new SynapException(rejection);
+        }
+        return outcome;
+    }
+}

@@ -1,0 +1,81 @@
+package io.synap.server.data.kv;
+
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+
+/**
+ * The options of a write.
+ *
+ * @param flags of {@link OperationFlags}
+ * @param deadline milliseconds since 1970, 0 for none
+ * @param version the version that the key must have with IF_VERSION
+ */
+public record KvSetOptions(int flags, long deadline, long version) {
+    private static final String[] NAMES = {
+        "ttl", "ttl_ms", "expire_at_ms", "nx", "xx", "keep_ttl", "keepttl", "get", "if_version"
+    };
+
+    static final KvSetOptions PLAIN = new KvSetOptions(0, 0, 0);
+
+    /** Reads nx, xx, keep_ttl (or keepttl), get, if_version and the deadline. */
+    public static KvSetOptions of(RequestParameters arguments, long now) {
+        long deadline = TtlArgumentParser.read(arguments, now);
+        int flags = 0;
+        if (arguments.flag("nx")) {
+            flags |= OperationFlags.IF_ABSENT;
+        }
+        if (arguments.flag("xx")) {
+            flags |= OperationFlags.IF_PRESENT;
+        }
+        if (arguments.flag("keep_ttl") || arguments.flag("keepttl")) {
+            flags |= OperationFlags.KEEP_DEADLINE;
+        }
+        if (arguments.flag("get")) {
+            flags |= OperationFlags.RETURN_OLD;
+        }
+        KvSetOptions options = new KvSetOptions(flags, deadline, 0);
+        return arguments.has("if_version") ? options.ifVersion(arguments.integer("if_version")) : options;
+    }
+
+    /** Whether the parameters contain an option. */
+    public static boolean isPresentIn(RequestParameters arguments) {
+        for (String name : NAMES) {
+            if (arguments.has(name)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public KvSetOptions with(int more) {
+        return new KvSetOptions(flags | more, deadline, version);
+    }
+
+    KvSetOptions until(long newDeadline) {
+        return newDeadline == 0 ? this : new KvSetOptions(flags, newDeadline, version);
+    }
+
+    public KvSetOptions ifVersion(long expected) {
+        if (expected < 0) {
+            throw JsonObjectReader.invalid("a version is not negative; 0 means that the key is absent");
+        }
+        return new KvSetOptions(flags | OperationFlags.IF_VERSION, deadline, expected);
+    }
+
+    /** Refuses options that exclude each other. */
+    public KvSetOptions checked() {
+        boolean both = (flags & OperationFlags.IF_ABSENT) != 0 && (flags & OperationFlags.IF_PRESENT) != 0;
+        if (both) {
+            throw JsonObjectReader.invalid("'nx' and 'xx' exclude each other");
+        }
+        if (deadline != 0 && (flags & OperationFlags.KEEP_DEADLINE) != 0) {
+            throw JsonObjectReader.invalid("keeping the deadline and setting one exclude each other");
+        }
+        return this;
+    }
+
+    public boolean returnsOld() {
+        return (flags & OperationFlags.RETURN_OLD) != 0;
+    }
+}

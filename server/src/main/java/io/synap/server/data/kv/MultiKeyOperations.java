@@ -1,0 +1,212 @@
+package io.synap.server.data.kv;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.ValueJson;
+import java.util.Map;
+
+/** The commands on several keys. Confined to one event loop. */
+final class MultiKeyOperations {
+    private static final int OPERATION_OVERHEAD_BYTES = 96;
+    private static final int DELETIONS_PER_TURN = 256;
+    private static final int READS_PER_TURN = 1024;
+    private static final int READ_BYTES_PER_TURN = 512 * 1024;
+
+    private final KvServiceAdapter store;
+    private final CommandLimits limits;
+    /** The keys that the client of the present command may set. */
+    private ResourceAccessFilter allowed = ResourceAccessFilter.ALL;
+
+    /** Receives the entry of each key, 0 if the key is absent or a collection, under the shard's lock. */
+    interface Reader {
+        void read(ResultEncoder out, long entry);
+    }
+
+    MultiKeyOperations(KvServiceAdapter store, CommandLimits limits) {
+        this.store = store;
+        this.limits = limits;
+    }
+
+    /** Returns the array {@code keys}, whose elements are strings or bytes. The client may use all of them. */
+    JsonNode keys(CommandCall call) {
+        JsonNode keys = call.payload().array("keys", limits.batchMax());
+        ResourceAccessFilter allowed = call.allowed();
+        boolean servesAll = store.access().groups().servesAll();
+        long shards = 0;
+        for (JsonNode key : keys) {
+            if (!key.isTextual() && !key.isBinary()) {
+                throw JsonObjectReader.invalid("field 'keys' must hold strings");
+            }
+            if (!allowed.isAll() || !servesAll) {
+                store.key(key);
+                allowed.require(store.key);
+                shards |= 1L << HashSlots.shardOf(store.key.address(), store.key.length());
+            }
+        }
+        store.access().ensureServed(shards);
+        return keys;
+    }
+
+    /** Reads the keys one after another into an open array, which it ends. The keys are not read at the same moment. */
+    IncrementalReply reading(JsonNode keys, Reader reader) {
+        return new IncrementalReply() {
+            private int next;
+
+            @Override
+            public boolean write(ResultEncoder out) {
+                EntryVisitor visitor = entry -> reader.read(out, KeyValueEntry.isString(entry) ? entry : 0);
+                int before = out.size();
+                int end = Math.min(keys.size(), next + READS_PER_TURN);
+                while (next < end && out.size() - before < READ_BYTES_PER_TURN) {
+                    store.key(keys.get(next));
+                    if (!store.read(visitor)) {
+                        reader.read(out, 0);
+                    }
+                    next++;
+                    if (out.size() > limits.replyBytesMax()) {
+                        throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
+                    }
+                }
+                if (next < keys.size()) {
+                    return false;
+                }
+                out.endArray().endObject();
+                return true;
+            }
+        };
+    }
+
+    /**
+     * Deletes the keys one after another, a limited number in a turn of the event loop. If the log is full, it continues
+     * later.
+     */
+    IncrementalReply deletion(JsonNode keys) {
+        return new IncrementalReply() {
+            private int next;
+            private int deleted;
+
+            @Override
+            public boolean write(ResultEncoder out) {
+                int end = Math.min(keys.size(), next + DELETIONS_PER_TURN);
+                while (next < end) {
+                    store.key(keys.get(next));
+                    deleted += store.delete(-1, false) ? 1 : 0;
+                    next++;
+                }
+                if (next < keys.size()) {
+                    return false;
+                }
+                out.beginObject().name("deleted").number(deleted).endObject();
+                return true;
+            }
+        };
+    }
+
+    /**
+     * Sets all pairs in one step. {@code pairs} is an object, or an array of {@code {key, value, ttl_ms?}} or {@code [key,
+     * value]}; without it, {@code key} and {@code value} are one pair.
+     *
+     * @return the number of pairs; -1 if a key existed and that was not allowed
+     */
+    int set(CommandCall call, JsonObjectReader fields, boolean onlyIfAllAbsent) {
+        allowed = call.allowed();
+        KvService commands = store.commands();
+        commands.beginSetAll();
+        int count = 0;
+        long bytes = 0;
+        JsonNode pairs = fields.find("pairs");
+        if (pairs == null || pairs.isNull()) {
+            bytes += add(fields);
+            count = 1;
+        } else if (pairs.isObject()) {
+            checkCount(pairs.size());
+            for (Map.Entry<String, JsonNode> pair : pairs.properties()) {
+                store.key(pair.getKey());
+                bytes += add(pair.getValue());
+                count++;
+            }
+        } else {
+            for (JsonNode pair : fields.array("pairs", limits.batchMax())) {
+                bytes += addPair(fields, pair);
+                count++;
+            }
+        }
+        if (count == 0) {
+            throw JsonObjectReader.invalid("field 'pairs' is empty");
+        }
+        store.ensureLogCapacity(bytes);
+        return commands.setAll(onlyIfAllAbsent) ? count : -1;
+    }
+
+    private void checkCount(int count) {
+        if (count > limits.batchMax()) {
+            throw JsonObjectReader.invalid("field 'pairs' holds more than " + limits.batchMax() + " elements");
+        }
+    }
+
+    private long addPair(JsonObjectReader fields, JsonNode pair) {
+        if (!pair.isArray()) {
+            return add(fields.element("pairs", pair));
+        }
+        if (pair.size() != 2) {
+            throw JsonObjectReader.invalid("a pair that is an array must be [key, value]");
+        }
+        store.key(pair.get(0));
+        return add(pair.get(1));
+    }
+
+    /** Adds {@link KvServiceAdapter#key} with this value. */
+    private long add(JsonNode value) {
+        ValueJson.read(value, store.value);
+        return addToBatch(0);
+    }
+
+    private long add(JsonObjectReader fields) {
+        store.key(fields);
+        ValueJson.read(fields, store.value);
+        return addToBatch(TtlArgumentParser.read(fields, store.now()));
+    }
+
+    private long addToBatch(long deadline) {
+        allowed.require(store.key);
+        store.commands().addToSetAll(store.key, store.value, store.stored(deadline));
+        return (long) OPERATION_OVERHEAD_BYTES + store.key.length() + store.value.length();
+    }
+
+    int limit(RequestParameters arguments) {
+        return ListPagination.limit(arguments, limits);
+    }
+
+    /** Writes a key with the metadata of its value. */
+    void describe(ResultEncoder out, long entry) {
+        out.beginObject();
+        ValueJson.key(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+        out.name("version").number(KeyValueEntry.version(entry));
+        out.name("length")
+                .number(
+                        KeyValueEntry.isString(entry)
+                                ? KeyValueEntry.valueLength(entry)
+                                : CollectionCursor.size(entry, store.access().now()));
+        if (!KeyValueEntry.isString(entry)) {
+            out.name("type").text(KeyValueEntry.type(entry).text());
+        }
+        long deadline = store.deadline(entry);
+        if (deadline != 0) {
+            out.name("expire_at_ms").number(deadline);
+        }
+        out.endObject();
+    }
+}

@@ -1,0 +1,115 @@
+package io.synap.server.data.kv;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.ValueJson;
+
+/** Handles the commands on all keys and on several keys with the results of REST. Confined to one event loop. */
+public final class MultiKeyRestHandlers {
+
+    /** Maximum number of keys that one page visits, so that a page ends even if no key matches. */
+    private static final long PAGE_VISITS_MAX = 100_000;
+
+    private static final FieldSchema PAIR =
+            FieldSchema.of("key:string value?:any value_base64?:string ttl?:integer ttl_ms?:integer"
+                    + " expire_at?:integer expire_at_ms?:integer at?:integer at_ms?:integer");
+
+    private final KvServiceAdapter store;
+    private final MultiKeyOperations batches;
+    private final KvReplyWriter replies;
+
+    MultiKeyRestHandlers(KvServiceAdapter store, MultiKeyOperations batches, KvReplyWriter replies) {
+        this.store = store;
+        this.batches = batches;
+        this.replies = replies;
+    }
+
+    /** Lists keys with the version and the length of each value. */
+    public void page(CommandCall call) {
+        RequestParameters arguments = call.arguments();
+        String pattern = arguments.textOrNull("pattern");
+        String prefix = arguments.textOrNull("prefix");
+        int limit = batches.limit(arguments);
+        ResourceAccessFilter allowed = call.allowed();
+        KeyScanPageWriter scan = new KeyScanPageWriter(
+                store.access(),
+                allowed,
+                new KeyScanFilter(pattern, prefix),
+                arguments.textOrNull("cursor"),
+                limit,
+                PAGE_VISITS_MAX,
+                batches::describe,
+                (out, count, cursor) -> {
+                    ListPagination.metadata(out, limit);
+                    out.name("cursor").any(cursor);
+                    if (prefix == null && pattern == null && allowed.isAll() && store.servesAll()) {
+                        out.name("total").number(replies.keyCount());
+                    }
+                    out.endObject().endObject();
+                });
+        ListPagination.begin(call);
+        call.defer(scan);
+    }
+
+    /** Deletes all keys if {@code confirm} is {@code all}. */
+    public void flush(CommandCall call) {
+        if (!"all".equals(call.arguments().textOrNull("confirm"))) {
+            throw JsonObjectReader.invalid("this deletes all keys; confirm it with confirm=all");
+        }
+        replies.flush(call);
+    }
+
+    public void get(CommandCall call) {
+        JsonNode keys = batches.keys(call);
+        ResultEncoder out = ListPagination.begin(call);
+        IncrementalReply reading = batches.reading(keys, this::writeFound);
+        if (!reading.write(out)) {
+            call.defer(reading);
+        }
+    }
+
+    private void writeFound(ResultEncoder out, long entry) {
+        out.beginObject();
+        ValueJson.key(out, store.key);
+        out.name("found").flag(entry != 0);
+        if (entry != 0) {
+            ValueJson.field(out, "value", replies.values.address(entry), KeyValueEntry.valueLength(entry));
+            LargeValueJsonFrame.ending(out, KeyValueEntry.version(entry), replies.ttlMillis(entry));
+        } else {
+            out.endObject();
+        }
+    }
+
+    public void set(CommandCall call) {
+        int count = batches.set(call, pairs(call), false);
+        ResultEncoder out = call.out().beginObject().name("success").flag(true);
+        out.name("count").number(count).endObject();
+    }
+
+    public void setIfAbsent(CommandCall call) {
+        boolean done = batches.set(call, pairs(call), true) >= 0;
+        call.out().beginObject().name("success").flag(done).endObject();
+    }
+
+    /** Returns the payload after a check of the fields in its pairs. */
+    private static JsonObjectReader pairs(CommandCall call) {
+        JsonObjectReader fields = call.payload();
+        if (fields.any("pairs") instanceof ArrayNode pairs) {
+            for (JsonNode pair : pairs) {
+                if (pair.isObject()) {
+                    PAIR.check(JsonObjectReader.of(pair));
+                }
+            }
+        }
+        return fields;
+    }
+}

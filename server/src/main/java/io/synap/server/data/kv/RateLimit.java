@@ -1,0 +1,67 @@
+package io.synap.server.data.kv;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+
+/**
+ * How much can be taken from a rate limiter: up to {@code limit} at once, and one more each {@code intervalNanos}. Immutable.
+ */
+public record RateLimit(long limit, long intervalNanos) {
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    /** Times in nanoseconds fit into 64 bits until the year 2262. */
+    private static final long FILL_MILLIS_MAX = 100L * 365 * 86_400_000;
+
+    /**
+     * What became of an attempt to take something.
+     *
+     * @param limit the most that can be taken at once
+     * @param remaining how much can still be taken now
+     * @param retryAfterNanos the time until so much can be taken; 0 if it was, -1 if it is more than the limit
+     * @param resetAfterNanos the time until the limiter is full again
+     */
+    public record Taken(boolean allowed, long limit, long remaining, long retryAfterNanos, long resetAfterNanos) {}
+
+    /**
+     * @param rate how much can be taken in each period
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    public static RateLimit of(long limit, long rate, long periodMillis) {
+        if (limit < 1 || rate < 1 || periodMillis < 1) {
+            throw invalid("rate, period and burst of a limiter must be positive");
+        }
+        if (periodMillis > FILL_MILLIS_MAX) {
+            throw invalid("the period of a limiter is at most 100 years");
+        }
+        long intervalNanos = periodMillis * NANOS_PER_MILLI / rate;
+        if (intervalNanos < 1) {
+            throw invalid("a limiter allows at most " + NANOS_PER_MILLI + " per millisecond");
+        }
+        if (intervalNanos > FILL_MILLIS_MAX * NANOS_PER_MILLI / limit) {
+            throw invalid("a limiter must be full again within 100 years");
+        }
+        return new RateLimit(limit, intervalNanos);
+    }
+
+    private static SynapException invalid(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+
+    long capacityNanos() {
+        return limit * intervalNanos;
+    }
+
+    /** More than the capacity for a quantity above the limit, which is then refused. */
+    long costNanos(long quantity) {
+        if (quantity < 0) {
+            throw invalid("the quantity must not be negative");
+        }
+        return Math.min(quantity, limit + 1) * intervalNanos;
+    }
+
+    /** @param resetNanos the time until the limiter is full, after the attempt */
+    Taken taken(boolean allowed, long quantity, long resetNanos) {
+        long free = capacityNanos() - resetNanos;
+        long retryNanos = allowed ? 0 : quantity > limit ? -1 : costNanos(quantity) - free;
+        return new Taken(allowed, limit, free / intervalNanos, retryNanos, resetNanos);
+    }
+}

@@ -1,0 +1,93 @@
+package io.synap.server.data.kv;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import org.jspecify.annotations.Nullable;
+
+/** Parses a key's TTL or deadline from the arguments of a command. Stateless. */
+final class TtlArgumentParser {
+    private static final String[] NAMES = {"ttl", "ttl_ms", "expire_at", "expire_at_ms", "at", "at_ms"};
+
+    private TtlArgumentParser() {}
+
+    /** Milliseconds since 1970; 0 if there is no deadline. */
+    static long read(RequestParameters arguments, long now) {
+        String found = null;
+        for (String name : NAMES) {
+            if (arguments.has(name)) {
+                if (found != null) {
+                    throw JsonObjectReader.invalid("'" + found + "' and '" + name + "' exclude each other");
+                }
+                found = name;
+            }
+        }
+        if (found == null) {
+            return 0;
+        }
+        long number = arguments.integer(found);
+        return switch (found) {
+            case "ttl" -> after(now, number, 1000);
+            case "ttl_ms" -> after(now, number, 1);
+            case "expire_at", "at" -> at(number, 1000);
+            default -> at(number, 1);
+        };
+    }
+
+    /**
+     * Returns the fields if they have a deadline.
+     *
+     * @throws SynapException INVALID_ARGUMENT if they have none
+     */
+    static JsonObjectReader required(JsonObjectReader arguments) {
+        for (String name : NAMES) {
+            if (arguments.has(name)) {
+                return arguments;
+            }
+        }
+        throw JsonObjectReader.invalid("one of 'ttl', 'ttl_ms', 'expire_at' and 'expire_at_ms' is needed");
+    }
+
+    /** As {@link #required}, and refuses deadlines in seconds, for commands that count milliseconds. */
+    static JsonObjectReader inMillis(JsonObjectReader arguments) {
+        if (arguments.has("ttl") || arguments.has("expire_at") || arguments.has("at")) {
+            throw JsonObjectReader.invalid("this command counts milliseconds: use 'ttl_ms' or 'expire_at_ms'");
+        }
+        return required(arguments);
+    }
+
+    /** Reads {@code expiry: {type, value}} of the hivellm/synap-compatible API, which replaces {@code ttl}. */
+    static long readExpiry(@Nullable JsonNode expiry, long now) {
+        if (expiry == null || expiry.isNull()) {
+            return 0;
+        }
+        JsonObjectReader fields = JsonObjectReader.of(expiry);
+        String type = fields.text("type");
+        long number = fields.integer("value");
+        return switch (type) {
+            case "seconds" -> after(now, number, 1000);
+            case "milliseconds" -> after(now, number, 1);
+            case "unix_seconds" -> at(number, 1000);
+            case "unix_milliseconds" -> at(number, 1);
+            default ->
+                throw JsonObjectReader.invalid(
+                        "expiry.type must be seconds, milliseconds, unix_seconds or unix_milliseconds");
+        };
+    }
+
+    private static long after(long now, long number, long unitMillis) {
+        if (number <= 0 || number > (Long.MAX_VALUE - now) / unitMillis) {
+            throw new SynapException(ErrorCode.INVALID_EXPIRE);
+        }
+        return now + number * unitMillis;
+    }
+
+    private static long at(long number, long unitMillis) {
+        if (number <= 0 || number > Long.MAX_VALUE / unitMillis) {
+            throw new SynapException(ErrorCode.INVALID_EXPIRE);
+        }
+        return number * unitMillis;
+    }
+}

@@ -1,0 +1,58 @@
+package io.synap.server.data.presence;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.NameFormatter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.UnsubscribeHandlers;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Registers the presence handlers. The shard group that serves a room keeps its presence. Confined to one event loop.
+ */
+public final class PresenceHandlerRegistry {
+
+    private final PresenceFanOutRegistry feeds;
+    private final ShardAccessor access;
+    private final CommandLimits limits;
+    private final NativeByteString room = new NativeByteString();
+
+    /** Adds the commands to the registry. */
+    public PresenceHandlerRegistry(
+            PresenceFanOutRegistry feeds, ShardAccessor access, CommandLimits limits, CommandRegistry registry) {
+        this.feeds = feeds;
+        this.access = access;
+        this.limits = limits;
+        PresenceSubscriptionSource source = new PresenceSubscriptionSource(feeds, access);
+        registry.add("presence.list", this::list)
+                .add("presence.join", call -> call.live().subscribe(call, source))
+                .add("presence.leave", UnsubscribeHandlers::leave);
+    }
+
+    private void list(CommandCall call) {
+        call.name(0, room, "room");
+        PresenceJoinRequest.ensureOn(call.authorizer().read(call, room));
+        access.ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
+        Bytes name = Bytes.of(room.toArray());
+        RequestParameters arguments = call.arguments();
+        int limit = ListPagination.limit(arguments, limits);
+        List<PresentMember> page = feeds.presence().list(name, arguments.textOrNull("cursor"), limit);
+        @Nullable String cursor = page.size() < limit ? null : page.getLast().id();
+        ResultEncoder out = ListPagination.begin(call);
+        page.forEach(each -> PresenceJsonWriter.write(out, each));
+        ListPagination.metadata(out, limit)
+                .name("cursor")
+                .any(cursor)
+                .name("room")
+                .text(NameFormatter.of(name));
+        out.name("total").number(feeds.presence().count(name)).endObject().endObject();
+    }
+}

@@ -1,0 +1,80 @@
+package io.synap.server.data.presence;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.NamespaceAuthorizer;
+import io.synap.server.core.security.Namespace;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The member that a subscriber adds to a room. Immutable.
+ *
+ * @param member empty if the subscriber only watches
+ * @param info JSON, or empty
+ */
+public record PresenceJoinRequest(String member, Bytes info) {
+    /** Watches a room without joining it. */
+    public static final PresenceJoinRequest WATCHING = new PresenceJoinRequest("", Bytes.EMPTY);
+
+    /**
+     * Reads the argument {@code presence}: {@code true}, or {@code {member, info?}}. A query has {@code presence=true} or
+     * {@code member=}.
+     *
+     * @return null if there is neither
+     */
+    public static @Nullable PresenceJoinRequest find(CommandCall call) {
+        JsonNode presence = call.payload().find("presence");
+        if (presence == null || presence.isNull() || presence.isTextual()) {
+            String member = call.arguments().textOrNull("member");
+            boolean watching = presence != null && presence.asText().equals("true");
+            return member == null ? (watching ? WATCHING : null) : new PresenceJoinRequest(member, Bytes.EMPTY);
+        }
+        if (presence.isBoolean()) {
+            return presence.booleanValue() ? WATCHING : null;
+        }
+        return of(call.payload().object("presence"));
+    }
+
+    /**
+     * Returns this membership if the client may have it: under the name of its own user, or under any name if it may write to
+     * the room.
+     *
+     * @throws SynapException NO_PERMISSION
+     */
+    public PresenceJoinRequest checked(
+            CommandCall call, NativeByteString room, NamespaceAuthorizer.NamespacePolicy terms) {
+        ensureOn(terms);
+        if (!member.isEmpty()) {
+            call.identity().rightsAs(member).require(PermissionDomain.STREAM, Permission.WRITE, room);
+        }
+        boolean joins = member.isEmpty() && terms.presence() == Namespace.Presence.AUTOMATIC;
+        return new PresenceJoinRequest(
+                joins ? call.identity().user() : member,
+                terms.info() == null ? info : Bytes.utf8(terms.info().toString()));
+    }
+
+    /** @throws SynapException NO_PERMISSION if the room's namespace has no presence */
+    static void ensureOn(NamespaceAuthorizer.NamespacePolicy terms) {
+        if (terms.presence() == Namespace.Presence.OFF) {
+            throw new SynapException(ErrorCode.NO_PERMISSION, "presence is off in the namespace of this room");
+        }
+    }
+
+    /** Reads {@code {member, info?}}. */
+    static PresenceJoinRequest of(JsonObjectReader fields) {
+        JsonNode info = fields.find("info");
+        if (info == null || info.isNull()) {
+            return new PresenceJoinRequest(fields.text("member"), Bytes.EMPTY);
+        }
+        return new PresenceJoinRequest(
+                fields.text("member"), Bytes.of(info.toString().getBytes(StandardCharsets.UTF_8)));
+    }
+}

@@ -1,0 +1,277 @@
+package io.synap.server.data.presence;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.limit.LimitHitCounter;
+import java.time.Clock;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The members of rooms on this node. Thread-safe.
+ *
+ * <p>A member joins with its first connection. It leaves some time after its last connection ends, when {@link #sweep} is
+ * called, so that a client can reconnect without leaving. Presence is not stored.
+ */
+public final class PresenceService {
+    /** Maximum number of members that one {@link #sweep} removes. */
+    static final int SWEEP_MAX = 2_000;
+
+    /** A member of a room; guarded by the room's entry in the map. */
+    private static final class MemberState {
+        private final String member;
+        private final long since;
+        private Bytes info = Bytes.EMPTY;
+        private int connections;
+        /** When the member leaves; meaningless while it has connections. */
+        private long leavesAt;
+        /** Whether {@link #leaving} contains the member. */
+        private boolean queued;
+
+        private MemberState(String member, long since) {
+            this.member = member;
+            this.since = since;
+        }
+
+        private PresentMember toPresentMember() {
+            return new PresentMember(member, info, connections, since);
+        }
+    }
+
+    /** A room with members or watchers; guarded by its entry in the map. */
+    private static final class RoomState {
+        private final TreeMap<String, MemberState> members = new TreeMap<>();
+        private final List<PresenceChangeListener> watchers = new ArrayList<>(1);
+
+        private boolean isEmpty() {
+            return members.isEmpty() && watchers.isEmpty();
+        }
+    }
+
+    private record Leaving(Bytes room, MemberState state, long at) {}
+
+    private final PresenceLimits limits;
+    private final Clock clock;
+    private final LongSupplier graceClock;
+    private final ConcurrentHashMap<Bytes, RoomState> rooms = new ConcurrentHashMap<>();
+    private final AtomicInteger total = new AtomicInteger();
+    /**
+     * In the order of their times, since all members have the same grace time; guarded by itself. A member is in it at most
+     * once.
+     */
+    private final ArrayDeque<Leaving> leaving = new ArrayDeque<>();
+
+    /**
+     * @param clock for the time when a member joined
+     * @param graceClock monotonic time in milliseconds
+     */
+    public PresenceService(PresenceLimits limits, Clock clock, LongSupplier graceClock) {
+        this.limits = limits;
+        this.clock = clock;
+        this.graceClock = graceClock;
+    }
+
+    /** A connection's membership or watch. */
+    public interface Hold {
+        /** Ends it; a second call does nothing. Thread-safe. */
+        void close();
+    }
+
+    /**
+     * Adds a connection of a member. Its info replaces the earlier one.
+     *
+     * @param info JSON, or empty
+     * @throws SynapException INVALID_ARGUMENT if the ID or the info is too long or the ID is empty, LIMIT_REACHED
+     */
+    public Hold join(Bytes room, String member, Bytes info) {
+        check(member, info);
+        RoomState joined = rooms.compute(room, (name, found) -> {
+            RoomState roomState = found == null ? newRoom() : found;
+            MemberState state = roomState.members.get(member);
+            if (state == null) {
+                if (roomState.members.size() >= limits.membersMax()) {
+                    throw limit("members of the room", roomState.members.size(), LimitHitCounter.PRESENCE_MEMBERS);
+                }
+                state = new MemberState(member, clock.millis());
+                roomState.members.put(member, state);
+                var _ = total.incrementAndGet();
+                state.info = info;
+                state.connections = 1;
+                notifyWatchers(roomState, state, true);
+            } else {
+                boolean changed = !state.info.equals(info);
+                state.info = info;
+                state.connections++;
+                if (changed) {
+                    notifyWatchers(roomState, state, true);
+                }
+            }
+            return roomState;
+        });
+        AtomicBoolean open = new AtomicBoolean(joined != null);
+        return () -> {
+            if (open.getAndSet(false)) {
+                leave(room, member);
+            }
+        };
+    }
+
+    private static void check(String member, Bytes info) {
+        if (member.isEmpty() || member.length() > PresenceLimits.MEMBER_CHARS_MAX) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "a member's id has 1 to " + PresenceLimits.MEMBER_CHARS_MAX + " characters");
+        }
+        if (info.length() > PresenceLimits.INFO_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "a member's info has at most " + PresenceLimits.INFO_BYTES_MAX + " bytes");
+        }
+    }
+
+    private RoomState newRoom() {
+        long count = rooms.mappingCount();
+        if (count >= limits.roomsMax()) {
+            throw limit("rooms with members", count, LimitHitCounter.PRESENCE_ROOMS);
+        }
+        return new RoomState();
+    }
+
+    private static SynapException limit(String what, long count, LimitHitCounter limit) {
+        return limit.refuses(new SynapException(
+                ErrorCode.LIMIT_REACHED, "there are " + count + " " + what + " (" + limit.label() + ")"));
+    }
+
+    private void leave(Bytes room, String member) {
+        rooms.computeIfPresent(room, (name, roomState) -> {
+            MemberState state = roomState.members.get(member);
+            if (state != null && --state.connections == 0) {
+                state.leavesAt = graceClock.getAsLong() + limits.graceMillis();
+                await(name, state);
+            }
+            return roomState;
+        });
+    }
+
+    private void await(Bytes room, MemberState state) {
+        if (!state.queued) {
+            state.queued = true;
+            synchronized (leaving) {
+                leaving.add(new Leaving(room, state, state.leavesAt));
+            }
+        }
+    }
+
+    /**
+     * Removes members whose grace time has ended, up to {@link #SWEEP_MAX}.
+     *
+     * @return the number of removed members
+     */
+    public int sweep() {
+        long now = graceClock.getAsLong();
+        int left = 0;
+        for (int looked = 0; looked < SWEEP_MAX; looked++) {
+            Leaving due = nextDue(now);
+            if (due == null) {
+                return left;
+            }
+            left += end(due, now) ? 1 : 0;
+        }
+        return left;
+    }
+
+    private @Nullable Leaving nextDue(long now) {
+        synchronized (leaving) {
+            Leaving head = leaving.peek();
+            return head != null && head.at <= now ? leaving.poll() : null;
+        }
+    }
+
+    /** Removes a member unless it has a new connection; true if it was removed. */
+    private boolean end(Leaving due, long now) {
+        boolean[] ended = new boolean[1];
+        rooms.computeIfPresent(due.room, (name, roomState) -> {
+            MemberState state = due.state;
+            state.queued = false;
+            if (state.connections > 0) {
+                return roomState;
+            }
+            if (state.leavesAt > now) {
+                // The member reconnected and left again.
+                await(name, state);
+                return roomState;
+            }
+            roomState.members.remove(state.member);
+            var _ = total.decrementAndGet();
+            ended[0] = true;
+            notifyWatchers(roomState, state, false);
+            return roomState.isEmpty() ? null : roomState;
+        });
+        return ended[0];
+    }
+
+    private static void notifyWatchers(RoomState roomState, MemberState state, boolean joined) {
+        PresenceChange change = new PresenceChange(joined, state.toPresentMember(), roomState.members.size());
+        roomState.watchers.forEach(each -> each.changed(change));
+    }
+
+    /**
+     * Reports a room's changes to a watcher.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
+    public Hold watch(Bytes room, PresenceChangeListener watcher) {
+        rooms.compute(room, (name, found) -> {
+            RoomState roomState = found == null ? newRoom() : found;
+            roomState.watchers.add(watcher);
+            return roomState;
+        });
+        return () -> rooms.computeIfPresent(room, (name, roomState) -> {
+            roomState.watchers.remove(watcher);
+            return roomState.isEmpty() ? null : roomState;
+        });
+    }
+
+    /**
+     * Lists members of a room in the order of their IDs.
+     *
+     * @param after null for the first page
+     */
+    public List<PresentMember> list(Bytes room, @Nullable String after, int most) {
+        List<PresentMember> page = new ArrayList<>();
+        rooms.computeIfPresent(room, (name, roomState) -> {
+            var members = after == null ? roomState.members : roomState.members.tailMap(after, false);
+            for (MemberState state : members.values()) {
+                if (page.size() == most) {
+                    break;
+                }
+                page.add(state.toPresentMember());
+            }
+            return roomState;
+        });
+        return page;
+    }
+
+    /** The number of members of a room. */
+    public int count(Bytes room) {
+        int[] count = new int[1];
+        rooms.computeIfPresent(room, (name, roomState) -> {
+            count[0] = roomState.members.size();
+            return roomState;
+        });
+        return count[0];
+    }
+
+    /** The number of members of all rooms. */
+    public int total() {
+        return total.get();
+    }
+}

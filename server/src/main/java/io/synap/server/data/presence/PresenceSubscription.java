@@ -1,0 +1,60 @@
+package io.synap.server.data.presence;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.dispatch.SubscriptionSink;
+import org.jspecify.annotations.Nullable;
+
+/** A subscriber that is a member of a room, watches its members, or both. Confined to its event loop. */
+public final class PresenceSubscription {
+    private final @Nullable PresenceEventSender view;
+    private final PresenceService.@Nullable Hold hold;
+
+    private PresenceSubscription(@Nullable PresenceEventSender view, PresenceService.@Nullable Hold hold) {
+        this.view = view;
+        this.hold = hold;
+    }
+
+    /**
+     * Joins the room or watches it.
+     *
+     * @throws io.synap.protocol.error.SynapException as {@link PresenceService#join}; nothing was changed then
+     */
+    public static PresenceSubscription open(
+            PresenceFanOutRegistry feeds,
+            Bytes room,
+            PresenceJoinRequest membership,
+            boolean watching,
+            SubscriptionSink sink) {
+        PresenceEventSender view = watching ? feeds.view(room, sink) : null;
+        if (membership.member().isEmpty()) {
+            return new PresenceSubscription(view, null);
+        }
+        boolean joined = false;
+        try {
+            PresenceService.Hold hold = feeds.presence().join(room, membership.member(), membership.info());
+            joined = true;
+            return new PresenceSubscription(view, hold);
+        } finally {
+            if (!joined && view != null) {
+                view.close();
+            }
+        }
+    }
+
+    /** Starts to send events, or continues when the outlet has capacity again. */
+    public void resume() {
+        if (view != null) {
+            view.resume();
+        }
+    }
+
+    /** Leaves the room and stops watching; a second call does nothing. */
+    public void close() {
+        if (view != null) {
+            view.close();
+        }
+        if (hold != null) {
+            hold.close();
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.Utf8;
+import io.synap.server.core.value.ValueJson;
+import java.util.Map;
+
+/** A message of a channel. */
+final class ChannelMessageEvent extends SubscriptionEvent {
+    private final PubSubMessage message;
+    private final boolean compat;
+    private final NativeByteString scratch;
+
+    /**
+     * @param compat whether bytes that are not text are sent as an array of numbers, as in the
+     *     hivellm/synap-compatible API
+     */
+    ChannelMessageEvent(PubSubMessage message, boolean compat, NativeByteString scratch) {
+        super("message", null);
+        this.message = message;
+        this.compat = compat;
+        this.scratch = scratch;
+    }
+
+    PubSubMessage message() {
+        return message;
+    }
+
+    @Override
+    protected void members(ResultEncoder out) {
+        out.name("message_id").text(Long.toString(message.id()));
+        channel(out, "topic", message.channel(), scratch);
+        payload(out);
+        out.name("metadata").beginObject();
+        for (Map.Entry<String, String> each : message.headers().entrySet()) {
+            out.name(each.getKey()).text(each.getValue());
+        }
+        out.endObject();
+        out.name("timestamp").number(message.timeMillis());
+    }
+
+    private void payload(ResultEncoder out) {
+        scratch.set(message.payload());
+        if (message.isString()) {
+            out.name("payload").text(scratch.address(), scratch.length());
+        } else if (Utf8.isValid(scratch.address(), scratch.length())) {
+            out.name("payload");
+            ValueJson.natural(out, scratch.address(), scratch.length());
+        } else if (compat) {
+            out.name("payload").beginArray().octets(scratch.address(), scratch.length());
+            out.endArray();
+        } else {
+            ValueJson.namedBytes(out, "payload").base64(message.payload());
+        }
+    }
+
+    /** Writes a channel's name, or {@code name_base64} if it is not text. */
+    static void channel(ResultEncoder out, String name, byte[] channel, NativeByteString scratch) {
+        scratch.set(channel);
+        ValueJson.named(out, name, scratch.address(), scratch.length());
+    }
+}

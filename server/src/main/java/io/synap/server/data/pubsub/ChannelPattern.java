@@ -1,0 +1,189 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.resp.Glob;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pattern of channels. Immutable, with value equality. Names of channels can have any bytes.
+ *
+ * <p>Dots separate the levels of a channel: {@code orders.eu.created} has three. In a pattern of levels {@code *} matches
+ * one level, {@code >} at the end one or more levels, {@code #} at the end any number of levels: {@code orders.#} matches
+ * {@code orders}, {@code orders.>} does not.
+ */
+public final class ChannelPattern {
+    public enum Kind {
+        /** One channel by its name. */
+        CHANNEL,
+        /** Levels with wildcards. */
+        LEVELS,
+        /** A glob as in PSUBSCRIBE: {@code ?}, {@code *}, {@code [a-z]}. */
+        GLOB,
+        /** One shard channel by its name; SPUBLISH publishes to these. */
+        SHARD_CHANNEL
+    }
+
+    /** Maximum number of levels, since each level needs memory and a step of the search. */
+    static final int LEVELS_MAX = 128;
+
+    private final Kind kind;
+    /** Each byte as a character, which gives the pattern a hash and needs no more memory. */
+    private final String latin1;
+
+    private ChannelPattern(Kind kind, String latin1) {
+        this.kind = kind;
+        this.latin1 = latin1;
+    }
+
+    public static ChannelPattern channel(byte[] name) {
+        return new ChannelPattern(Kind.CHANNEL, latin1(name));
+    }
+
+    public static ChannelPattern shardChannel(byte[] name) {
+        return new ChannelPattern(Kind.SHARD_CHANNEL, latin1(name));
+    }
+
+    public static ChannelPattern glob(byte[] pattern) {
+        return new ChannelPattern(Kind.GLOB, latin1(pattern));
+    }
+
+    /**
+     * Parses a channel, or a pattern of levels if one level is a wildcard. Other characters stand for themselves, also a
+     * star within a level.
+     *
+     * @throws SynapException INVALID_ARGUMENT if {@code >} or {@code #} is not the last level, or the pattern has more than
+     *     {@link #LEVELS_MAX} levels
+     */
+    public static ChannelPattern levels(byte[] pattern) {
+        String text = latin1(pattern);
+        boolean open = false;
+        for (int from = 0; from <= text.length(); ) {
+            int end = levelEnd(text, from);
+            if (end == from + 1) {
+                char only = text.charAt(from);
+                boolean rest = only == '>' || only == '#';
+                if (rest && end != text.length()) {
+                    throw new SynapException(
+                            ErrorCode.INVALID_ARGUMENT, "'" + only + "' may only be the last level of a pattern");
+                }
+                open |= rest || only == '*';
+            }
+            from = end + 1;
+        }
+        if (open && levelCount(text) > LEVELS_MAX) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a pattern has at most " + LEVELS_MAX + " levels");
+        }
+        return new ChannelPattern(open ? Kind.LEVELS : Kind.CHANNEL, text);
+    }
+
+    /** As {@link #levels(byte[])}, for text. */
+    public static ChannelPattern levels(String pattern) {
+        return levels(pattern.getBytes(StandardCharsets.UTF_8));
+    }
+
+    static String latin1(byte[] bytes) {
+        return new String(bytes, StandardCharsets.ISO_8859_1);
+    }
+
+    private static int levelCount(String text) {
+        int count = 1;
+        for (int i = 0; i < text.length(); i++) {
+            count += text.charAt(i) == '.' ? 1 : 0;
+        }
+        return count;
+    }
+
+    /** The number of levels of a pattern with wildcards; 0 for other kinds. */
+    int openLevels() {
+        return kind == Kind.LEVELS ? levelCount(latin1) : 0;
+    }
+
+    /** The end of the level that starts at an index. */
+    static int levelEnd(String text, int from) {
+        int dot = text.indexOf('.', from);
+        return dot < 0 ? text.length() : dot;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    /** The original bytes, as a new array. */
+    public byte[] bytes() {
+        return latin1.getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    /** The pattern for logs and lists. */
+    public String text() {
+        return NameFormatter.of(bytes());
+    }
+
+    /** The bytes, each as a character. */
+    String latin1() {
+        return latin1;
+    }
+
+    int length() {
+        return latin1.length();
+    }
+
+    boolean isExact() {
+        return kind == Kind.CHANNEL || kind == Kind.SHARD_CHANNEL;
+    }
+
+    /** Whether the pattern matches a channel; shard channels never match. */
+    public boolean matches(byte[] channel) {
+        return switch (kind) {
+            case CHANNEL -> latin1.equals(latin1(channel));
+            case SHARD_CHANNEL -> false;
+            case GLOB -> new Glob(bytes()).matches(latin1(channel));
+            case LEVELS -> levelsMatch(latin1(channel));
+        };
+    }
+
+    private boolean levelsMatch(String channel) {
+        int at = 0;
+        int in = 0;
+        while (at <= latin1.length()) {
+            int end = levelEnd(latin1, at);
+            boolean one = end == at + 1;
+            if (one && latin1.charAt(at) == '#') {
+                return true;
+            }
+            if (in > channel.length()) {
+                return false;
+            }
+            if (one && latin1.charAt(at) == '>') {
+                return true;
+            }
+            int inEnd = levelEnd(channel, in);
+            boolean any = one && latin1.charAt(at) == '*';
+            if (!any && !(end - at == inEnd - in && latin1.regionMatches(at, channel, in, end - at))) {
+                return false;
+            }
+            at = end + 1;
+            in = inEnd + 1;
+        }
+        return in > channel.length();
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof ChannelPattern that && kind == that.kind && latin1.equals(that.latin1);
+    }
+
+    @Override
+    public int hashCode() {
+        // Without the kind, since the hash of an enum constant differs from run to run.
+        return latin1.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return kind.name().toLowerCase(Locale.ROOT) + " " + text();
+    }
+}

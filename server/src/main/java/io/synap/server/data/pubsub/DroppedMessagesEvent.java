@@ -1,0 +1,24 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.value.ResultEncoder;
+
+/** Reports messages that were dropped at this point. */
+final class DroppedMessagesEvent extends SubscriptionEvent {
+    private final long dropped;
+
+    DroppedMessagesEvent(long dropped) {
+        super("gap", null);
+        this.dropped = dropped;
+    }
+
+    @Override
+    public int credit() {
+        return 0;
+    }
+
+    @Override
+    protected void members(ResultEncoder out) {
+        out.name("dropped").number(dropped);
+    }
+}

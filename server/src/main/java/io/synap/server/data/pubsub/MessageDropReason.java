@@ -1,0 +1,20 @@
+package io.synap.server.data.pubsub;
+
+import java.util.Locale;
+
+/** Why a message did not reach a subscriber. */
+public enum MessageDropReason {
+    /** Too many messages waited for the subscriber's event loop. */
+    LOOP_BACKLOG,
+    /** The subscriber's buffer was full and its policy is to drop the oldest messages. */
+    SUBSCRIBER_BUFFER,
+    /** Another shard group did not answer, or too many messages waited for it. */
+    OTHER_GROUP;
+
+    private final String label = name().toLowerCase(Locale.ROOT);
+
+    /** The label in metrics. */
+    public String label() {
+        return label;
+    }
+}

@@ -1,0 +1,197 @@
+package io.synap.server.data.pubsub;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.resp.Glob;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.ValueJson;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands that publish messages and describe channels. Confined to one event loop. */
+final class PubSubHandlers {
+
+    private final PubSubService hub;
+    private final CommandLimits limits;
+    private final NativeByteString channel = new NativeByteString();
+    private final NativeByteString text = new NativeByteString();
+
+    PubSubHandlers(PubSubService hub, CommandLimits limits) {
+        this.hub = hub;
+        this.limits = limits;
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("pubsub.publish", this::publish)
+                .add("pubsub.stats", this::stats)
+                .add("pubsub.topics", this::topics)
+                .add("pubsub.info", this::info);
+    }
+
+    private byte[] channel(CommandCall call) {
+        call.key(channel, "topic", "channel");
+        return named(call);
+    }
+
+    private byte[] named(CommandCall call) {
+        if (channel.length() == 0) {
+            throw JsonObjectReader.invalid("a channel's name is not empty");
+        }
+        call.setMetricSubject(channel);
+        return channel.toArray();
+    }
+
+    /** Publishes to the present subscribers; {@code subscribers_matched} can be 0. */
+    void publish(CommandCall call) {
+        call.name(0, channel, "topic", "channel");
+        JsonObjectReader fields = call.authorizer().publish(call, channel, _ -> false);
+        byte[] name = named(call);
+        JsonNode value = fields.find("payload");
+        if (value == null) {
+            value = fields.find("data");
+        }
+        byte[] payload = payload(fields, value);
+        Map<String, String> metadata = metadata(fields.find("metadata"), payload.length);
+        PubSubMessage message = hub.message(name, payload, value != null && value.isTextual(), metadata);
+        int matched = hub.publish(message);
+        ResultEncoder out = call.out().beginObject();
+        out.name("message_id").text(Long.toString(message.id()));
+        ChannelMessageEvent.channel(out, "topic", name, text);
+        out.name("subscribers_matched").number(matched).endObject();
+    }
+
+    private byte[] payload(JsonObjectReader fields, @Nullable JsonNode value) {
+        String encoded = fields.textOrNull("payload_base64");
+        if (encoded == null) {
+            ValueJson.read(value == null ? fields.any("payload") : value, text);
+            return text.toArray();
+        }
+        if (value != null) {
+            throw JsonObjectReader.invalid("'payload' and 'payload_base64' exclude each other");
+        }
+        try {
+            return Base64.getDecoder().decode(encoded);
+        } catch (IllegalArgumentException wrong) {
+            throw JsonObjectReader.invalid("field 'payload_base64' is not base64");
+        }
+    }
+
+    private Map<String, String> metadata(@Nullable JsonNode object, int payloadLength) {
+        if (object == null || object.isNull() || object.isEmpty()) {
+            return Map.of();
+        }
+        if (!object.isObject()) {
+            throw JsonObjectReader.invalid("field 'metadata' must be an object");
+        }
+        Map<String, String> metadata = new LinkedHashMap<>();
+        long bytes = payloadLength;
+        for (Map.Entry<String, JsonNode> each : object.properties()) {
+            String value = each.getValue().isTextual()
+                    ? each.getValue().textValue()
+                    : each.getValue().toString();
+            metadata.put(each.getKey(), value);
+            bytes += each.getKey().length() + value.length();
+        }
+        hub.limits().checkMessage(bytes);
+        return metadata;
+    }
+
+    void stats(CommandCall call) {
+        int patterns = hub.patternCount();
+        call.out()
+                .beginObject()
+                .name("total_topics")
+                .number(hub.channelCount(false))
+                .name("total_subscribers")
+                .number(hub.subscriptions())
+                .name("total_wildcard_subscriptions")
+                .number(patterns)
+                .name("messages_published")
+                .number(hub.published())
+                .name("messages_delivered")
+                .number(hub.deliveries())
+                .name("slow_consumers")
+                .number(hub.slowConsumers())
+                .endObject();
+    }
+
+    /** Lists the names of channels with subscribers. */
+    void topics(CommandCall call) {
+        int limit = ListPagination.limit(call.arguments(), limits.listMax(), limits);
+        List<byte[]> names = names(call);
+        ResultEncoder out = call.out().beginObject().name("topics").beginArray();
+        for (byte[] name : first(names, limit)) {
+            out.text(NameFormatter.of(name));
+        }
+        out.endArray().name("count").number(names.size()).endObject();
+    }
+
+    /** As {@link #topics}, with the number of subscriptions to each channel. */
+    void list(CommandCall call) {
+        int limit = ListPagination.limit(call.arguments(), limits);
+        List<byte[]> names = names(call);
+        ResultEncoder out = ListPagination.begin(call);
+        for (byte[] name : first(names, limit)) {
+            out.beginObject();
+            ChannelMessageEvent.channel(out, "channel", name, text);
+            out.name("subscriptions").number(hub.subscriptions(name, false)).endObject();
+        }
+        ListPagination.metadata(out, limit)
+                .name("total")
+                .number(names.size())
+                .endObject()
+                .endObject();
+    }
+
+    /** Returns the first names in their order, without sorting all names for a short page. */
+    private static List<byte[]> first(List<byte[]> names, int limit) {
+        if (names.size() <= limit) {
+            names.sort(Arrays::compareUnsigned);
+            return names;
+        }
+        PriorityQueue<byte[]> chosen = new PriorityQueue<>(limit + 1, (a, b) -> Arrays.compareUnsigned(b, a));
+        for (byte[] name : names) {
+            if (chosen.size() < limit || Arrays.compareUnsigned(name, chosen.element()) < 0) {
+                chosen.add(name);
+            }
+            if (chosen.size() > limit) {
+                chosen.remove();
+            }
+        }
+        List<byte[]> sorted = new ArrayList<>(chosen);
+        sorted.sort(Arrays::compareUnsigned);
+        return sorted;
+    }
+
+    /** The names that match {@code match}, or all names. */
+    private List<byte[]> names(CommandCall call) {
+        String match = call.arguments().textOrNull("match");
+        Glob glob = match == null ? null : new Glob(match.getBytes(StandardCharsets.UTF_8));
+        ResourceAccessFilter allowed = call.allowed();
+        List<byte[]> names = hub.channels(glob, false);
+        names.removeIf(name -> !allowed.contains(text.set(name)));
+        return names;
+    }
+
+    /** Returns the number of subscribers to a channel by its name. */
+    void info(CommandCall call) {
+        byte[] name = channel(call);
+        ResultEncoder out = call.out().beginObject();
+        ChannelMessageEvent.channel(out, "topic", name, text);
+        out.name("subscriber_count").number(hub.subscriptions(name, false)).endObject();
+    }
+}

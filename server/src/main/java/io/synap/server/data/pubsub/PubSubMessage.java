@@ -1,0 +1,98 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A published message, which all receivers share. Immutable; nobody changes its arrays. */
+public final class PubSubMessage {
+    /** Approximate size of a message without its bytes. */
+    private static final int OVERHEAD_BYTES = 96;
+
+    private final byte[] channel;
+    private final byte[] payload;
+    private final Map<String, String> headers;
+    private final long id;
+    private final long timeMillis;
+    private final boolean string;
+    private final @Nullable Subject subject;
+
+    /** The key or the room that a message of the server is about. */
+    static final class Subject {
+        private final PermissionDomain domain;
+        private final byte[] name;
+
+        Subject(PermissionDomain domain, byte[] name) {
+            this.domain = domain;
+            this.name = name;
+        }
+    }
+
+    PubSubMessage(
+            byte[] channel,
+            byte[] payload,
+            boolean string,
+            Map<String, String> headers,
+            long id,
+            long timeMillis,
+            @Nullable Subject subject) {
+        this.subject = subject;
+        this.channel = channel;
+        this.payload = payload;
+        this.string = string;
+        this.headers = headers;
+        this.id = id;
+        this.timeMillis = timeMillis;
+    }
+
+    /** Whether the server has published it about a key or a room. */
+    boolean isOfServer() {
+        return subject != null;
+    }
+
+    /** Whether the client may receive it. A message about a key or a room is only for clients that may read it. */
+    boolean isFor(PubSubSubscriber client) {
+        Subject about = subject;
+        return about == null || client.rights().allow(about.domain, Permission.READ, about.name);
+    }
+
+    /** Callers do not change the array. */
+    public byte[] channel() {
+        return channel;
+    }
+
+    /** Callers do not change the array. */
+    public byte[] payload() {
+        return payload;
+    }
+
+    /** Whether the payload was a JSON string; if not, it can be another JSON value such as 42. */
+    public boolean isString() {
+        return string;
+    }
+
+    /** Usually empty; immutable. */
+    public Map<String, String> headers() {
+        return headers;
+    }
+
+    /** Greater than the IDs of all earlier messages since the start of this node. */
+    public long id() {
+        return id;
+    }
+
+    /** Time of publication, milliseconds since 1970. */
+    public long timeMillis() {
+        return timeMillis;
+    }
+
+    /** Approximate size in a buffer, in bytes. */
+    public int size() {
+        int size = OVERHEAD_BYTES + channel.length + payload.length;
+        for (Map.Entry<String, String> each : headers.entrySet()) {
+            size += each.getKey().length() + each.getValue().length();
+        }
+        return size;
+    }
+}

@@ -1,0 +1,70 @@
+package io.synap.server.data.pubsub;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Subscriptions to one pattern that share its messages: one of them receives each message. Thread-safe.
+ */
+final class PubSubQueueGroup {
+    private final String name;
+
+    /** Guarded by this, as is the turn. Each member knows its place. */
+    private final List<PubSubSubscription> members = new ArrayList<>(1);
+
+    private int roundRobin;
+
+    private final ChannelPattern pattern;
+
+    PubSubQueueGroup(ChannelPattern pattern, String name) {
+        this.pattern = pattern;
+        this.name = name;
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** The same in all shard groups. */
+    String key() {
+        return pattern.kind() + " " + pattern.length() + " " + pattern.latin1() + name;
+    }
+
+    synchronized int count() {
+        return members.size();
+    }
+
+    synchronized void add(PubSubSubscription member) {
+        member.listIndex(members.size());
+        members.add(member);
+    }
+
+    synchronized void remove(PubSubSubscription member) {
+        PubSubSubscription last = members.removeLast();
+        if (last != member) {
+            last.listIndex(member.listIndex());
+            members.set(member.listIndex(), last);
+        }
+        member.listIndex(-1);
+    }
+
+    /** Selects the next subscription, preferably one with room in its buffer; null if none accepts the message. */
+    @Nullable
+    synchronized PubSubSubscription choose(PubSubMessage message) {
+        int first = Math.floorMod(roundRobin++, Math.max(1, members.size()));
+        PubSubSubscription second = null;
+        for (int i = 0; i < members.size(); i++) {
+            PubSubSubscription each = members.get((first + i) % members.size());
+            if (each.accepts(message)) {
+                if (!each.subscriber().isFull()) {
+                    return each;
+                }
+                if (second == null) {
+                    second = each;
+                }
+            }
+        }
+        return second;
+    }
+}

@@ -1,0 +1,371 @@
+package io.synap.server.data.pubsub;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.resp.Glob;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.security.PermissionDomain;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pub/sub service of one node. Thread-safe; transports use the {@link PubSubDispatcher} of their event loop.
+ *
+ * <p>Messages are not stored. A subscription that exists at the time of publication receives a message at most once. If a
+ * publisher received its reply before another message was published, subscribers receive the two messages in this order.
+ */
+public final class PubSubService {
+    /** The loop that the current thread used last. */
+    private static final ThreadLocal<@Nullable PubSubDispatcher> CURRENT = new ThreadLocal<>();
+
+    private final PubSubLimits limits;
+    private final Clock clock;
+    private final Supplier<PubSubMeter> meters;
+    private final SubscriptionIndex subscriptionIndex;
+    private final AtomicLong ids = new AtomicLong();
+    private final ConnectionlessSubscribers registered = new ConnectionlessSubscribers(this);
+    private final ConcurrentHashMap<EventExecutor, PubSubDispatcher> byExecutor = new ConcurrentHashMap<>();
+    /** By index. */
+    private final CopyOnWriteArrayList<PubSubDispatcher> loops = new CopyOnWriteArrayList<>();
+
+    /** Counts messages of threads that are no event loops; guarded by itself. */
+    private final PubSubMeter outside;
+
+    private final LongAdder outsidePublished = new LongAdder();
+    private final LongAdder subscribed = new LongAdder();
+    private final LongAdder refused = new LongAdder();
+    private final LongAdder unsubscribed = new LongAdder();
+    private final LongAdder slowConsumers = new LongAdder();
+    private final Map<MessageDropReason, LongAdder> dropped = new EnumMap<>(MessageDropReason.class);
+
+    /** Null outside a cluster. */
+    private volatile @Nullable PubSubShardGroupBridge bridge;
+
+    /** @param meters creates the counters of an event loop */
+    public PubSubService(PubSubLimits limits, Clock clock, Supplier<PubSubMeter> meters) {
+        this.limits = limits;
+        this.clock = clock;
+        this.meters = meters;
+        this.subscriptionIndex = new SubscriptionIndex(limits.subscriptionsMax());
+        this.outside = meters.get();
+        for (MessageDropReason reason : MessageDropReason.values()) {
+            dropped.put(reason, new LongAdder());
+        }
+    }
+
+    public PubSubLimits limits() {
+        return limits;
+    }
+
+    /** Returns the part of an event loop and creates it if necessary. */
+    public PubSubDispatcher loop(EventExecutor executor) {
+        PubSubDispatcher known = byExecutor.get(executor);
+        return known == null ? newLoop(executor) : known;
+    }
+
+    /** The part of the current thread; null if it is no event loop. */
+    private @Nullable PubSubDispatcher current() {
+        PubSubDispatcher last = CURRENT.get();
+        if (last != null && last.isOf(this) && last.executor().inEventLoop()) {
+            return last;
+        }
+        for (PubSubDispatcher each : loops) {
+            if (each.executor().inEventLoop()) {
+                CURRENT.set(each);
+                return each;
+            }
+        }
+        return null;
+    }
+
+    /** The current event loop. */
+    EventExecutor currentExecutor() {
+        PubSubDispatcher loop = current();
+        if (loop == null) {
+            throw new IllegalStateException("not on an event loop");
+        }
+        return loop.executor();
+    }
+
+    private synchronized PubSubDispatcher newLoop(EventExecutor executor) {
+        PubSubDispatcher known = byExecutor.get(executor);
+        if (known != null) {
+            return known;
+        }
+        PubSubDispatcher made = new PubSubDispatcher(this, executor, loops.size(), subscriptionIndex, meters.get());
+        loops.add(made);
+        byExecutor.put(executor, made);
+        return made;
+    }
+
+    /** By index; callers do not change the list. */
+    List<PubSubDispatcher> loops() {
+        return loops;
+    }
+
+    // Subscriptions
+
+    /** Subscribers without a connection. */
+    public ConnectionlessSubscribers registered() {
+        return registered;
+    }
+
+    /**
+     * Adds a subscription; called on the subscriber's event loop. The subscription receives all messages that are published
+     * after the return.
+     *
+     * @param group the queue group, in which one member receives each message; null for none
+     * @throws SynapException OVERLOADED if the limit of subscriptions is reached; LIMIT_REACHED; CHANNEL_TOO_LONG
+     */
+    public PubSubSubscription subscribe(PubSubSubscriber who, ChannelPattern pattern, @Nullable String group) {
+        checkChannel(pattern.length());
+        if (!who.loop().inEventLoop()) {
+            throw new IllegalStateException("not on the subscriber's event loop");
+        }
+        HeapLimit.check();
+        PubSubDispatcher loop = loop(who.loop());
+        EventLoopSubscriber member = loop.member(who);
+        PubSubSubscription made = subscriptionIndex.add(
+                pattern,
+                subscribers -> new PubSubSubscription(
+                        member, subscribers, group == null ? null : subscribers.group(group), ids.get()));
+        if (made == null) {
+            loop.forgetIfIdle(member);
+            refused.increment();
+            throw LimitHitCounter.PUBSUB_SUBSCRIPTIONS.refuses(new SynapException(
+                    ErrorCode.OVERLOADED, "there are as many subscriptions as pubsub.subscriptions_max allows"));
+        }
+        member.subscribed();
+        subscribed.increment();
+        return made;
+    }
+
+    /**
+     * Ends a subscription; called on the subscriber's event loop. The subscriber receives no messages for it after the
+     * return.
+     */
+    public void unsubscribe(PubSubSubscription subscription) {
+        if (subscription.isClosed()) {
+            return;
+        }
+        subscription.close();
+        subscriptionIndex.remove(subscription);
+        subscription.member().loop().remove(subscription);
+        unsubscribed.increment();
+    }
+
+    // Messages
+
+    /** As {@link #message(byte[], byte[], boolean, Map)}, for bytes. */
+    public PubSubMessage message(byte[] channel, byte[] payload, Map<String, String> headers) {
+        return message(channel, payload, false, headers);
+    }
+
+    /**
+     * Creates a message, which is to be published at once and owns the arrays and the map.
+     *
+     * @param string see {@link PubSubMessage#isString}
+     * @throws SynapException CHANNEL_TOO_LONG, MESSAGE_TOO_LARGE
+     */
+    public PubSubMessage message(byte[] channel, byte[] payload, boolean string, Map<String, String> headers) {
+        checkChannel(channel.length);
+        checkPayload(payload.length);
+        return new PubSubMessage(channel, payload, string, headers, ids.incrementAndGet(), clock.millis(), null);
+    }
+
+    /**
+     * Creates a message of the server itself about a key or a room, only for subscribers that may read it. Its channel can contain
+     * the name and has no maximum length.
+     */
+    public PubSubMessage ownMessage(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name) {
+        PubSubMessage.Subject subject = new PubSubMessage.Subject(domain, name);
+        return new PubSubMessage(channel, payload, false, Map.of(), ids.incrementAndGet(), clock.millis(), subject);
+    }
+
+    /** Publishes a message and returns the number of receivers; a queue group counts as one. Thread-safe. */
+    public int publish(PubSubMessage message) {
+        PubSubDispatcher own = current();
+        return own != null ? own.publish(message) : publishFromOutside(message);
+    }
+
+    private int publishFromOutside(PubSubMessage message) {
+        byte[] channel = message.channel();
+        ChannelRoute route = route(channel, false);
+        synchronized (outside) {
+            outside.published(outside.topic(channel, route.hasSubscribers()));
+        }
+        outsidePublished.increment();
+        RoutedMessage delivery = RoutedMessage.of(message, route);
+        forward(delivery);
+        deliver(delivery);
+        return delivery.receivers();
+    }
+
+    ChannelRoute route(byte[] channel, boolean sharded) {
+        return subscriptionIndex.find(channel, ChannelHash.of(channel), sharded);
+    }
+
+    /** Hands a message to the event loops of its receivers. */
+    void deliver(RoutedMessage delivery) {
+        for (PubSubDispatcher each : loops) {
+            if (delivery.isFor(each)) {
+                each.offer(delivery);
+                each.wake();
+            }
+        }
+    }
+
+    long nextId() {
+        return ids.incrementAndGet();
+    }
+
+    void bridge(PubSubShardGroupBridge ofCluster) {
+        bridge = ofCluster;
+    }
+
+    /** Whether a message can have receivers in other shard groups. */
+    boolean hasOtherGroups() {
+        PubSubShardGroupBridge others = bridge;
+        return others != null && others.hasOthers();
+    }
+
+    /** Sends a client's message to the other shard groups. Notifications stay in their group. */
+    void forward(RoutedMessage delivery) {
+        PubSubShardGroupBridge others = bridge;
+        if (others != null && others.hasOthers() && !delivery.message().isOfServer()) {
+            others.forward(delivery);
+        }
+    }
+
+    void checkChannel(int length) {
+        if (length > limits.channelBytesMax()) {
+            throw new SynapException(ErrorCode.CHANNEL_TOO_LONG);
+        }
+    }
+
+    void checkPayload(int length) {
+        limits.checkMessage(length);
+    }
+
+    // Reports
+
+    /** Whether there is no subscription. */
+    public boolean isEmpty() {
+        return subscriptionIndex.isEmpty();
+    }
+
+    /** The number of subscriptions of all kinds. */
+    public int subscriptions() {
+        return subscriptionIndex.subscriptions();
+    }
+
+    /** The number of patterns with wildcards that have subscriptions. */
+    public int patternCount() {
+        return subscriptionIndex.patternCount();
+    }
+
+    /**
+     * The number of channels that have subscriptions by their names.
+     *
+     * @param sharded whether to count shard channels instead
+     */
+    public int channelCount(boolean sharded) {
+        return subscriptionIndex.channelCount(sharded);
+    }
+
+    /**
+     * Lists the channels that have subscriptions by their names, in no particular order.
+     *
+     * @param glob null for all
+     * @param sharded whether to list shard channels instead
+     */
+    public List<byte[]> channels(@Nullable Glob glob, boolean sharded) {
+        List<byte[]> found = new ArrayList<>();
+        subscriptionIndex.channels(sharded, subscribers -> {
+            if (glob == null || glob.matches(subscribers.pattern().latin1())) {
+                found.add(subscribers.pattern().bytes());
+            }
+        });
+        return found;
+    }
+
+    /** The number of subscriptions to a channel by its name, including those in queue groups. */
+    public int subscriptions(byte[] channel, boolean sharded) {
+        PatternSubscribers subscribers = subscriptionIndex.ofChannel(channel, sharded);
+        return subscribers == null ? 0 : subscribers.count();
+    }
+
+    /** Visits the channels that have subscriptions by their names, with the number of subscriptions. */
+    public void forEachChannel(ObjIntConsumer<String> visitor) {
+        subscriptionIndex.channels(
+                false, subscribers -> visitor.accept(subscribers.pattern().text(), subscribers.count()));
+    }
+
+    // Metrics
+
+    /** Counts a subscriber that was disconnected or starts to lose messages. */
+    public void slowConsumer() {
+        slowConsumers.increment();
+    }
+
+    /** Counts messages that did not reach a subscriber. */
+    public void dropped(MessageDropReason reason, long messages) {
+        adder(reason).add(messages);
+    }
+
+    private LongAdder adder(MessageDropReason reason) {
+        LongAdder adder = dropped.get(reason);
+        if (adder == null) {
+            throw new IllegalStateException("no counter for " + reason);
+        }
+        return adder;
+    }
+
+    /** Messages that were published since the start. */
+    public long published() {
+        return outsidePublished.sum()
+                + loops.stream().mapToLong(PubSubDispatcher::published).sum();
+    }
+
+    /** Messages that were delivered since the start, counted for each subscriber. */
+    public long deliveries() {
+        return loops.stream().mapToLong(PubSubDispatcher::deliveries).sum();
+    }
+
+    /** Subscriptions that were added since the start. */
+    public long subscribed() {
+        return subscribed.sum();
+    }
+
+    /** Subscriptions that were refused since the start because of the limit. */
+    public long refused() {
+        return refused.sum();
+    }
+
+    /** Subscriptions that ended since the start. */
+    public long unsubscribed() {
+        return unsubscribed.sum();
+    }
+
+    /** Messages that were dropped since the start. */
+    public long dropped(MessageDropReason reason) {
+        return adder(reason).sum();
+    }
+
+    /** Slow subscribers since the start. */
+    public long slowConsumers() {
+        return slowConsumers.sum();
+    }
+}

@@ -1,0 +1,125 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
+import io.synap.server.cluster.sharding.GroupRpcClient;
+import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.core.node.ShardGroupTopology;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Forwards published messages between the shard groups. Thread-safe.
+ *
+ * <p>The publisher's node sends each message to the leaders of all other groups. A queue group can have members in several of them, so
+ * a leader that has matching queue groups first answers which messages these want. The sender grants each message to a queue group
+ * once, and sends the batch again.
+ */
+public final class PubSubShardGroupBridge {
+    static final String MESSAGES = "messages";
+
+    private static final int SENDERS_MAX = 1_024;
+
+    private final PubSubService hub;
+    private final GroupRpcClient rpcClient;
+    private final ShardGroupTopology groups;
+    private final Map<Integer, PubSubShardGroupOutbox> outboxes = new ConcurrentHashMap<>();
+
+    /** The number of the last delivered batch by its sender, the most recent sender last. Guarded by this. */
+    private final SequencedMap<Long, Long> delivered = new LinkedHashMap<>();
+
+    private PubSubShardGroupBridge(PubSubService hub, GroupRpcClient rpcClient) {
+        this.hub = hub;
+        this.rpcClient = rpcClient;
+        this.groups = rpcClient.node().groups();
+    }
+
+    public static void connect(PubSubService hub, GroupRpcClient rpcClient) {
+        PubSubShardGroupBridge bridge = new PubSubShardGroupBridge(hub, rpcClient);
+        rpcClient.on(MESSAGES, bridge::receive);
+        hub.bridge(bridge);
+    }
+
+    boolean hasOthers() {
+        return !groups.others().isEmpty();
+    }
+
+    /** Sends a message that was published here. It does not wait. */
+    void forward(RoutedMessage delivery) {
+        ForwardedMessage message =
+                new ForwardedMessage(delivery.message(), delivery.route().isSharded());
+        for (PubSubSubscription each : delivery.chosen()) {
+            var _ = message.claim(Objects.requireNonNull(each.queueGroup()).key());
+        }
+        for (Integer group : groups.others()) {
+            outboxes.computeIfAbsent(group, this::open).offer(message);
+        }
+    }
+
+    private PubSubShardGroupOutbox open(int group) {
+        PubSubShardGroupOutbox outbox = new PubSubShardGroupOutbox(hub, rpcClient, group);
+        var _ = rpcClient.run(() -> {
+            outbox.run();
+            outboxes.remove(group);
+        });
+        return outbox;
+    }
+
+    private synchronized Body receive(DataInputStream in) throws IOException {
+        long sender = in.readLong();
+        long number = in.readLong();
+        if (number <= delivered.getOrDefault(sender, 0L)) {
+            return out -> writePlaces(out, Map.of());
+        }
+        boolean decided = in.readBoolean();
+        Map<String, BitSet> granted = readPlaces(in);
+        Map<String, BitSet> wanted = new HashMap<>();
+        List<RoutedMessage> deliveries = new ArrayList<>();
+        for (int next = 0, count = in.readInt(); next < count; next++) {
+            int place = next;
+            ForwardedMessage each = ForwardedMessage.read(in, hub.nextId());
+            ChannelRoute route = hub.route(each.message().channel(), each.isSharded());
+            deliveries.add(RoutedMessage.of(each.message(), route, queueGroup -> {
+                if (!decided) {
+                    wanted.computeIfAbsent(queueGroup.key(), _ -> new BitSet()).set(place);
+                }
+                BitSet places = granted.get(queueGroup.key());
+                return places != null && places.get(place);
+            }));
+        }
+        if (wanted.isEmpty()) {
+            deliveries.forEach(hub::deliver);
+            delivered.putLast(sender, number);
+            if (delivered.size() > SENDERS_MAX) {
+                var _ = delivered.pollFirstEntry();
+            }
+        }
+        return out -> writePlaces(out, wanted);
+    }
+
+    /** Writes for each queue group the places of messages in a batch. */
+    static void writePlaces(DataOutputStream out, Map<String, BitSet> places) throws IOException {
+        out.writeInt(places.size());
+        for (Map.Entry<String, BitSet> each : places.entrySet()) {
+            GroupRpcCodec.write(out, each.getKey());
+            GroupRpcCodec.write(out, each.getValue().toByteArray());
+        }
+    }
+
+    static Map<String, BitSet> readPlaces(DataInputStream in) throws IOException {
+        Map<String, BitSet> places = new HashMap<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            places.put(GroupRpcCodec.text(in), BitSet.valueOf(GroupRpcCodec.bytes(in)));
+        }
+        return places;
+    }
+}

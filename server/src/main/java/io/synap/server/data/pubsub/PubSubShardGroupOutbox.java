@@ -1,0 +1,126 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.server.cluster.sharding.GroupRpcClient;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The messages that wait for one other shard group, and the thread that sends them in order. Thread-safe. */
+final class PubSubShardGroupOutbox {
+    /** Above it, messages are dropped. */
+    static final long BYTES_MAX = 32L << 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(PubSubShardGroupOutbox.class);
+    private static final int MESSAGES_MAX = 500_000;
+    private static final int BATCH_BYTES = 512 << 10;
+    private static final int BATCH_MESSAGES_MAX = 4_096;
+
+    /** Longer than an election takes. Older messages are dropped. */
+    private static final long WAIT_MILLIS_MAX = 5_000;
+
+    private static final long IDLE_MILLIS = 1_000;
+
+    private final PubSubService hub;
+    private final GroupRpcClient rpcClient;
+    private final int group;
+    private final BlockingQueue<ForwardedMessage> waiting = new LinkedBlockingQueue<>(MESSAGES_MAX);
+    private final AtomicLong bytes = new AtomicLong();
+
+    /** With the number of a batch, it lets the receiver ignore one that is repeated or late. */
+    private final long sender = new SecureRandom().nextLong();
+
+    // Confined to the thread.
+    private long batches;
+    private boolean answered = true;
+
+    PubSubShardGroupOutbox(PubSubService hub, GroupRpcClient rpcClient, int group) {
+        this.hub = hub;
+        this.rpcClient = rpcClient;
+        this.group = group;
+    }
+
+    void offer(ForwardedMessage message) {
+        int size = message.message().size();
+        long before = bytes.getAndAdd(size);
+        boolean fits = before == 0 || before + size <= BYTES_MAX;
+        if (!fits || !waiting.offer(message)) {
+            bytes.addAndGet(-size);
+            hub.dropped(MessageDropReason.OTHER_GROUP, 1);
+        }
+    }
+
+    /** Sends until the group is removed from the cluster, or the server stops. */
+    void run() throws InterruptedException {
+        while (!rpcClient.isClosed() && rpcClient.node().groups().others().contains(group)) {
+            List<ForwardedMessage> batch = take();
+            try {
+                if (!batch.isEmpty()) {
+                    send(batch, ++batches);
+                    answered = true;
+                }
+            } catch (IOException | RuntimeException failed) {
+                hub.dropped(MessageDropReason.OTHER_GROUP, batch.size());
+                if (answered) {
+                    LOG.warn("published messages do not reach group {}: {}", group, failed.getMessage());
+                }
+                answered = false;
+            }
+        }
+    }
+
+    private List<ForwardedMessage> take() throws InterruptedException {
+        List<ForwardedMessage> batch = new ArrayList<>();
+        long taken = 0;
+        ForwardedMessage next = waiting.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
+        long oldestNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX);
+        while (next != null) {
+            int size = next.message().size();
+            bytes.addAndGet(-size);
+            if (next.sinceNanos() - oldestNanos < 0) {
+                hub.dropped(MessageDropReason.OTHER_GROUP, 1);
+            } else {
+                batch.add(next);
+                taken += size;
+            }
+            next = taken < BATCH_BYTES && batch.size() < BATCH_MESSAGES_MAX ? waiting.poll() : null;
+        }
+        return batch;
+    }
+
+    private void send(List<ForwardedMessage> batch, long number) throws IOException, InterruptedException {
+        Map<String, BitSet> wanted = ask(batch, number, null);
+        if (!wanted.isEmpty()) {
+            wanted.forEach((queueGroup, places) -> {
+                for (int place = places.nextSetBit(0); place >= 0; place = places.nextSetBit(place + 1)) {
+                    places.set(place, batch.get(place).claim(queueGroup));
+                }
+            });
+            var _ = ask(batch, number, wanted);
+        }
+    }
+
+    private Map<String, BitSet> ask(List<ForwardedMessage> batch, long number, @Nullable Map<String, BitSet> granted)
+            throws IOException, InterruptedException {
+        return PubSubShardGroupBridge.readPlaces(rpcClient.callWithRetry(
+                () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.MESSAGES, out -> {
+                    out.writeLong(sender);
+                    out.writeLong(number);
+                    out.writeBoolean(granted != null);
+                    PubSubShardGroupBridge.writePlaces(out, granted == null ? Map.of() : granted);
+                    out.writeInt(batch.size());
+                    for (ForwardedMessage each : batch) {
+                        each.writeTo(out);
+                    }
+                }));
+    }
+}

@@ -1,0 +1,187 @@
+package io.synap.server.data.pubsub;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All subscriptions by their patterns. Thread-safe: changes take a lock for about a microsecond, searches take none.
+ *
+ * <p>Each event loop caches the result for a channel as a {@link ChannelRoute}. A route is valid until a pattern, or a channel
+ * with the same stripe, gets its first subscription or loses its last one.
+ */
+final class SubscriptionIndex {
+    private static final int STRIPES = 4096;
+    /** A name counts as one more subscription for each block of this many bytes. */
+    private static final int LONG_NAME_BYTES = 256;
+    /** A pattern counts as one more subscription for each block of this many levels. */
+    private static final int MANY_LEVELS = 4;
+
+    private static final PatternSubscribers[] NOBODY = {};
+
+    private final Object lock = new Object();
+    private final ConcurrentHashMap<String, PatternSubscribers> channels = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, PatternSubscribers> shardChannels = new ConcurrentHashMap<>();
+    private final WildcardSubscriptionTrie levels = new WildcardSubscriptionTrie();
+    private final GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
+    private final AtomicLongArray channelChanges = new AtomicLongArray(STRIPES);
+    private final int subscriptionsMax;
+    private volatile long patternChanges;
+    private volatile int patternCount;
+    private volatile int subscriptions;
+    /** The sum over all subscriptions. */
+    private long weight;
+
+    private long created;
+
+    SubscriptionIndex(int subscriptionsMax) {
+        this.subscriptionsMax = subscriptionsMax;
+    }
+
+    /** Adds a subscription; null if the limit is reached. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+    @Nullable
+    PubSubSubscription add(ChannelPattern pattern, Making making) {
+        synchronized (lock) {
+            if (weight + weight(pattern) > subscriptionsMax) {
+                return null;
+            }
+            PatternSubscribers known = get(pattern);
+            PatternSubscribers subscribers = known == null ? new PatternSubscribers(pattern, created++) : known;
+            PubSubSubscription made = making.of(subscribers);
+            subscribers.add(made);
+            subscriptions++;
+            weight += weight(pattern);
+            if (known == null) {
+                put(subscribers);
+                changed(pattern, 1);
+            }
+            return made;
+        }
+    }
+
+    /** Creates a subscription under the lock. */
+    interface Making {
+        PubSubSubscription of(PatternSubscribers subscribers);
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+    void remove(PubSubSubscription subscription) {
+        synchronized (lock) {
+            subscriptions--;
+            weight -= weight(subscription.pattern());
+            if (subscription.subscribers().remove(subscription)) {
+                ChannelPattern pattern = subscription.pattern();
+                forget(pattern);
+                changed(pattern, -1);
+            }
+        }
+    }
+
+    /** How many subscriptions one to this pattern counts for, since the limit protects the heap. */
+    private static int weight(ChannelPattern pattern) {
+        return 1 + pattern.length() / LONG_NAME_BYTES + pattern.openLevels() / MANY_LEVELS;
+    }
+
+    private @Nullable PatternSubscribers get(ChannelPattern pattern) {
+        return switch (pattern.kind()) {
+            case CHANNEL -> channels.get(pattern.latin1());
+            case SHARD_CHANNEL -> shardChannels.get(pattern.latin1());
+            case LEVELS -> levels.get(pattern);
+            case GLOB -> globs.get(pattern);
+        };
+    }
+
+    private void put(PatternSubscribers subscribers) {
+        ChannelPattern pattern = subscribers.pattern();
+        switch (pattern.kind()) {
+            case CHANNEL -> channels.put(pattern.latin1(), subscribers);
+            case SHARD_CHANNEL -> shardChannels.put(pattern.latin1(), subscribers);
+            case LEVELS -> levels.put(subscribers);
+            case GLOB -> globs.put(subscribers);
+        }
+    }
+
+    private void forget(ChannelPattern pattern) {
+        switch (pattern.kind()) {
+            case CHANNEL -> channels.remove(pattern.latin1());
+            case SHARD_CHANNEL -> shardChannels.remove(pattern.latin1());
+            case LEVELS -> levels.remove(pattern);
+            case GLOB -> globs.remove(pattern);
+        }
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+    private void changed(ChannelPattern pattern, int patterns) {
+        if (pattern.isExact()) {
+            channelChanges.incrementAndGet(stripe(ChannelHash.of(pattern.bytes())));
+        } else {
+            patternCount += patterns;
+            patternChanges++;
+        }
+    }
+
+    private static int stripe(int hash) {
+        return hash & STRIPES - 1;
+    }
+
+    /**
+     * Finds the subscriptions to a channel.
+     *
+     * @param hash as {@link ChannelHash} computes it
+     */
+    ChannelRoute find(byte[] channel, int hash, boolean sharded) {
+        long patternsBefore = patternChanges;
+        long channelsBefore = channelChanges.get(stripe(hash));
+        String text = ChannelPattern.latin1(channel);
+        List<PatternSubscribers> found = new ArrayList<>();
+        if (!sharded) {
+            levels.find(text, found);
+            globs.find(text, found);
+            found.sort(Comparator.comparingLong(PatternSubscribers::number));
+        }
+        PatternSubscribers own = (sharded ? shardChannels : channels).get(text);
+        if (own != null) {
+            found.addFirst(own);
+        }
+        PatternSubscribers[] patterns = found.isEmpty() ? NOBODY : found.toArray(NOBODY);
+        return new ChannelRoute(channel, sharded, hash, patterns, patternsBefore, channelsBefore);
+    }
+
+    boolean isCurrent(ChannelRoute route) {
+        return route.patternChanges() == patternChanges
+                && route.channelChanges() == channelChanges.get(stripe(route.hash()));
+    }
+
+    boolean isEmpty() {
+        return subscriptions == 0;
+    }
+
+    int subscriptions() {
+        return subscriptions;
+    }
+
+    /** The number of patterns of any kind. */
+    int patternCount() {
+        return patternCount;
+    }
+
+    /** The subscriptions to a channel by its name; null if there are none. */
+    @Nullable
+    PatternSubscribers ofChannel(byte[] channel, boolean sharded) {
+        return (sharded ? shardChannels : channels).get(ChannelPattern.latin1(channel));
+    }
+
+    int channelCount(boolean sharded) {
+        return (sharded ? shardChannels : channels).size();
+    }
+
+    /** Visits the channels with subscriptions, in no particular order. */
+    void channels(boolean sharded, Consumer<PatternSubscribers> visitor) {
+        (sharded ? shardChannels : channels).values().forEach(visitor);
+    }
+}

@@ -1,0 +1,184 @@
+package io.synap.server.data.queue;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.queue.MessageState;
+import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.completion.OperationRequester;
+import io.synap.server.data.completion.RedriveStartListener;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the commands that list, show and remove messages and dead letters, and publish dead letters again. Confined
+ * to one event loop.
+ */
+public final class QueueDeadLetterHandlers {
+    private static final int REDRIVE_BYTES = 2048;
+
+    private final QueueServiceAdapter store;
+    private final QueueAckHandlers settle;
+    private final CommandLimits limits;
+    private final QueueMessageJsonWriter json;
+    private final RedriveStartListener redrives;
+    private final NativeByteString name = new NativeByteString();
+    private final NativeByteString error = new NativeByteString();
+    private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
+    private final Consumer<DeliveryReceiptParser> addId;
+
+    QueueDeadLetterHandlers(
+            QueueServiceAdapter store,
+            QueueAckHandlers settle,
+            CommandLimits limits,
+            QueueMessageJsonWriter json,
+            RedriveStartListener redrives) {
+        this.store = store;
+        this.settle = settle;
+        this.limits = limits;
+        this.json = json;
+        this.redrives = redrives;
+        this.addId = each -> store.commands().addId(each.id());
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("queue.dead", call -> list(call, true))
+                .add("queue.messages", call -> list(call, false))
+                .add("queue.deadget", call -> show(call, true))
+                .add("queue.redrive", this::redrive)
+                .add("queue.redrivestate", this::redriveState)
+                .add("queue.redrivestop", this::stopRedrive)
+                .add("queue.peek", call -> show(call, false))
+                .add("queue.remove", this::remove);
+    }
+
+    private void list(CommandCall call, boolean dead) {
+        store.readQueue(call);
+        RequestParameters arguments = call.arguments();
+        DeadLetterFilter filter =
+                dead ? DeadLetterFilter.of(arguments, store.commands().access()) : null;
+        int limit = ListPagination.limit(arguments, limits);
+        long cursor = cursor(arguments.textOrNull("cursor"));
+        // Reports an absent queue before the result begins.
+        store.report();
+        QueueMessagePageWriter list =
+                new QueueMessagePageWriter(store, json, filter, cursor, limit, arguments.flag("preview"));
+        ListPagination.begin(call);
+        call.defer(list);
+    }
+
+    private static long cursor(@Nullable String text) {
+        if (text == null) {
+            return 0;
+        }
+        try {
+            long cursor = Long.parseLong(text);
+            if (cursor >= 0) {
+                return cursor;
+            }
+        } catch (NumberFormatException malformed) {
+            // The cursor is invalid, as a negative one is.
+        }
+        throw new SynapException(ErrorCode.INVALID_CURSOR);
+    }
+
+    /** Writes a message with its payload and its history. */
+    private void show(CommandCall call, boolean onlyDead) {
+        store.readQueue(call);
+        PayloadJsonCodec.Form form =
+                PayloadJsonCodec.Form.of(call.arguments().textOrNull("type"), PayloadJsonCodec.Form.TEXT);
+        call.name(1, name, "message_id", "id");
+        MessageCopyBuffer found = store.receiver().messages();
+        found.clear();
+        if (!store.commands().message(store.queue, receipt.parse(name).id(), found)
+                || (onlyDead && QueueMessageBlock.state(found.message(0)) != MessageState.DEAD)) {
+            found.clear();
+            throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
+        }
+        ResultEncoder out = call.out().beginObject();
+        json.listed(out, found.message(0));
+        json.payload(out, found, 0, form);
+        json.history(out, found.message(0));
+        out.endObject();
+    }
+
+    /** Publishes dead letters again: those in {@code ids}, or all that match, at once or with a rate. */
+    private void redrive(CommandCall call) {
+        store.readQueue(call);
+        JsonObjectReader fields = call.payload();
+        QueueService commands = store.commands();
+        if (fields.has("ids")) {
+            commands.beginRedrive(store.queue);
+            settle.settleAll(call, "ids", addId);
+            return;
+        }
+        DeadLetterFilter filter = DeadLetterFilter.of(fields, commands.access());
+        long rate = fields.integer("rate_per_second", 0);
+        if (rate < 0 || rate > Integer.MAX_VALUE) {
+            throw JsonObjectReader.invalid("'rate_per_second' is out of range");
+        }
+        OperationRequester by = call.checkedRequester();
+        store.ensureLogCapacity(REDRIVE_BYTES);
+        OperationOutcome outcome = QueueServiceAdapter.checked(commands.redriveMatching(
+                store.queue,
+                filter.reason(),
+                error.set(filter.error()),
+                filter.diedFromMillis(),
+                filter.diedBeforeMillis(),
+                fields.integer("limit", 0),
+                (int) rate));
+        redrives.started(by, Bytes.of(store.queue.toArray()), Bytes.EMPTY);
+        ResultEncoder out = call.out().beginObject();
+        out.name("redriven_at_once").number(outcome.number());
+        writeState(out);
+        out.endObject();
+    }
+
+    private void redriveState(CommandCall call) {
+        store.readQueue(call);
+        ResultEncoder out = call.out().beginObject();
+        writeState(out);
+        out.endObject();
+    }
+
+    private void writeState(ResultEncoder out) {
+        for (Map.Entry<String, Object> each : store.report().redrive().entrySet()) {
+            out.name(each.getKey()).any(each.getValue());
+        }
+    }
+
+    private void stopRedrive(CommandCall call) {
+        store.readQueue(call);
+        store.ensureLogCapacity(0);
+        OperationOutcome outcome = QueueServiceAdapter.checked(store.commands().endRedrive(store.queue));
+        call.out().beginObject().name("stopped").flag(outcome.number() == 1).endObject();
+    }
+
+    /** Removes messages in any state: one by {@code message_id}, several by {@code ids}. */
+    private void remove(CommandCall call) {
+        store.readQueue(call);
+        store.commands().beginRemove(store.queue, false);
+        if (call.payload().has("ids")) {
+            settle.settleAll(call, "ids", addId);
+        } else {
+            settle.settleOne(call, addId, "message_id", "id");
+        }
+    }
+
+    /** Removes a dead letter; a message in another state is not found. */
+    public void removeDeadLetter(CommandCall call) {
+        store.readQueue(call);
+        store.commands().beginRemove(store.queue, true);
+        settle.settleOne(call, addId, "message_id", "id");
+    }
+}

@@ -1,0 +1,186 @@
+package io.synap.server.data.queue;
+
+import io.synap.engine.memory.LargeValue;
+import io.synap.engine.queue.MessageState;
+import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.protocol.operation.DeathReason;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.Utf8;
+import io.synap.server.core.value.ValueJson;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Writes messages as fields of a JSON object that is open. Confined to one event loop. */
+final class QueueMessageJsonWriter {
+    private static final List<String> PUBLISHED =
+            List.of("message_id", "payload", "priority", "retry_count", "max_retries", "headers");
+
+    private final ShardAccessor access;
+    private final NativeByteString largePayload = new NativeByteString();
+
+    QueueMessageJsonWriter(ShardAccessor access) {
+        this.access = access;
+    }
+
+    static String id(long message) {
+        return Long.toString(QueueMessageBlock.id(message));
+    }
+
+    /** Writes the fields of the hivellm/synap-compatible API without a message: all are null. */
+    static void nothing(ResultEncoder out) {
+        for (String name : PUBLISHED) {
+            out.name(name).nullValue();
+        }
+    }
+
+    /** Writes all messages as field {@code messages}. */
+    void receivedAll(
+            ResultEncoder out, MessageCopyBuffer messages, int queueMaxDeliveries, PayloadJsonCodec.Form form) {
+        out.name("messages").beginArray();
+        for (int i = 0; i < messages.count(); i++) {
+            out.beginObject();
+            received(out, messages, i, queueMaxDeliveries, form);
+            out.endObject();
+        }
+        out.endArray();
+    }
+
+    /** Writes a message that was delivered. */
+    void received(
+            ResultEncoder out,
+            MessageCopyBuffer messages,
+            int index,
+            int queueMaxDeliveries,
+            PayloadJsonCodec.Form form) {
+        long message = messages.message(index);
+        int own = QueueMessageBlock.maxDeliveries(message);
+        int maxDeliveries = own == 0 ? queueMaxDeliveries : own;
+        int deliveries = QueueMessageBlock.deliveryCount(message);
+        out.name("message_id").text(id(message));
+        out.name("receipt").text(id(message) + "-" + QueueMessageBlock.deliveryNumber(message));
+        payload(out, messages, index, form);
+        out.name("priority").number(QueueMessageBlock.priority(message));
+        out.name("delivery_count").number(deliveries);
+        out.name("redelivered").flag(QueueMessageBlock.isRedelivered(message));
+        out.name("retry_count").number(Math.max(0, deliveries - 1));
+        out.name("max_deliveries").number(maxDeliveries);
+        out.name("max_retries").number(maxDeliveries - 1L);
+        out.name("published_ms").number(access.toWall(QueueMessageBlock.publishedMillis(message)));
+        out.name("lease_deadline_ms").number(access.toWall(QueueMessageBlock.leaseDeadline(message)));
+        common(out, message);
+    }
+
+    /** Writes the time of publication for the hivellm/synap-compatible API. */
+    void created(ResultEncoder out, long message) {
+        out.name("created_at").number(access.toWall(QueueMessageBlock.publishedMillis(message)));
+    }
+
+    /** Writes a message in any state without its payload. */
+    void listed(ResultEncoder out, long message) {
+        out.name("message_id").text(id(message));
+        out.name("state").text(state(QueueMessageBlock.state(message)));
+        out.name("priority").number(QueueMessageBlock.priority(message));
+        out.name("payload_length").number(QueueMessageBlock.payloadLength(message));
+        out.name("delivery_count").number(QueueMessageBlock.deliveryCount(message));
+        out.name("deliveries_total").number(QueueMessageBlock.deliveriesTotal(message));
+        out.name("published_ms").number(access.toWall(QueueMessageBlock.publishedMillis(message)));
+        common(out, message);
+        DeathReason reason = QueueMessageBlock.deathReason(message);
+        if (reason != null) {
+            out.name("reason").text(reason.text());
+            out.name("deaths").number(QueueMessageBlock.deaths(message));
+            out.name("first_died_ms").number(access.toWall(QueueMessageBlock.firstDiedMillis(message)));
+            out.name("last_died_ms").number(access.toWall(QueueMessageBlock.lastDiedMillis(message)));
+        }
+        text(out, "error", QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message));
+    }
+
+    void history(ResultEncoder out, long message) {
+        out.name("history").beginArray();
+        QueueMessageBlock.history(
+                message,
+                (event, atMillis, delivery) -> out.beginObject()
+                        .name("event")
+                        .text(event.text())
+                        .name("at_ms")
+                        .number(access.toWall(atMillis))
+                        .name("delivery")
+                        .number(delivery)
+                        .endObject());
+        out.endArray();
+    }
+
+    void payload(ResultEncoder out, MessageCopyBuffer messages, int index, PayloadJsonCodec.Form form) {
+        long message = messages.message(index);
+        int length = QueueMessageBlock.payloadLength(message);
+        @Nullable LargeValue large = messages.takeLarge(index);
+        if (large == null) {
+            PayloadJsonCodec.write(out, QueueMessageBlock.payload(message), length, form);
+            return;
+        }
+        try (large) {
+            large.copy(0, length, largePayload.reserve(length));
+        }
+        PayloadJsonCodec.write(out, largePayload.address(), length, form);
+    }
+
+    /** Writes the start of the payload of a copy by {@link MessageCopyBuffer#withPreviews}. */
+    static void preview(ResultEncoder out, long copy) {
+        ValueJson.named(out, "preview", QueueMessageBlock.payload(copy), MessageCopyBuffer.previewLength(copy));
+    }
+
+    private void common(ResultEncoder out, long message) {
+        long expires = QueueMessageBlock.ttlDeadline(message);
+        if (expires != Long.MAX_VALUE) {
+            out.name("expires_at_ms").number(access.toWall(expires));
+        }
+        QueueMessageField.visitTexts(message, (name, address, length) -> text(out, name, address, length));
+        headers(out, message);
+    }
+
+    /** Writes an object of the headers that are text, and an array of name and value for the others. */
+    private static void headers(ResultEncoder out, long message) {
+        int[] others = new int[1];
+        out.name("headers").beginObject();
+        QueueMessageBlock.headers(message, (name, nameLength, value, valueLength) -> {
+            if (Utf8.isValid(name, nameLength) && Utf8.isValid(value, valueLength)) {
+                out.name(name, nameLength).text(value, valueLength);
+            } else {
+                others[0]++;
+            }
+        });
+        out.endObject();
+        if (others[0] == 0) {
+            return;
+        }
+        out.name(out.isBinary() ? "headers_bytes" : "headers_base64").beginArray();
+        QueueMessageBlock.headers(message, (name, nameLength, value, valueLength) -> {
+            if (!Utf8.isValid(name, nameLength) || !Utf8.isValid(value, valueLength)) {
+                out.beginArray()
+                        .bytes(name, nameLength)
+                        .bytes(value, valueLength)
+                        .endArray();
+            }
+        });
+        out.endArray();
+    }
+
+    private static String state(MessageState state) {
+        return switch (state) {
+            case READY -> "ready";
+            case DELAYED -> "delayed";
+            case WAITING -> "waiting";
+            case LEASED -> "leased";
+            case DEAD -> "dead";
+        };
+    }
+
+    /** Writes a text, or {@code name_base64} if it is not UTF-8; nothing if it is empty. */
+    private static void text(ResultEncoder out, String name, long address, int length) {
+        if (length > 0) {
+            ValueJson.named(out, name, address, length);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package io.synap.server.data.queue;
+
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.QueueCodec;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The optional fields and the headers of a message to publish. Confined to its owner, which calls {@link #clear} and reuses
+ * it. Texts must stay valid until the message is added; headers are copied.
+ *
+ * <p>Methods throw a SynapException with INVALID_ARGUMENT for a value that is out of range.
+ */
+public final class QueueMessageOptions {
+    private final long[] numbers = new long[QueueMessageField.ALL.size()];
+    private final @Nullable NativeRange[] texts = new @Nullable NativeRange[QueueMessageField.ALL.size()];
+    private final NativeBuffer headers = new NativeBuffer(256);
+    private int headersLength;
+    private int flags;
+
+    public QueueMessageOptions clear() {
+        flags = 0;
+        headersLength = 0;
+        return this;
+    }
+
+    public QueueMessageOptions set(QueueMessageField field, long value) {
+        field.check(value);
+        numbers[field.index()] = value;
+        boolean isDefault = field == QueueMessageField.DELAY && value == 0;
+        flags = isDefault ? flags & ~field.flag : flags | field.flag;
+        return this;
+    }
+
+    public QueueMessageOptions set(QueueMessageField field, NativeRange text) {
+        field.check(text.length());
+        texts[field.index()] = text;
+        flags |= field.flag;
+        return this;
+    }
+
+    public QueueMessageOptions addHeader(NativeRange name, NativeRange value) {
+        long length = (long) headersLength + 4 + name.length() + value.length();
+        QueueArgumentValidator.check(length <= QueueLimits.HEADERS_BYTES_MAX, "the headers are too long");
+        long at = headers.ensure(length, headersLength) + headersLength;
+        at = putText(at, name);
+        putText(at, value);
+        headersLength = (int) length;
+        flags |= QueueCodec.HAS_HEADERS;
+        return this;
+    }
+
+    private static long putText(long at, NativeRange text) {
+        RawMemory.putShort(at, (short) text.length());
+        RawMemory.copy(text.address(), at + 2, text.length());
+        return at + 2 + text.length();
+    }
+
+    void writeTo(OperationWriter writer) {
+        writer.putByte(flags | QueueCodec.DROPS_BY_ID);
+        for (QueueMessageField field : QueueMessageField.ALL) {
+            if ((flags & field.flag) != 0) {
+                write(field, writer);
+            }
+        }
+        if ((flags & QueueCodec.HAS_HEADERS) != 0) {
+            writer.putBytes(headers.address(), headersLength);
+        }
+    }
+
+    private void write(QueueMessageField field, OperationWriter writer) {
+        long number = numbers[field.index()];
+        switch (field.encoding) {
+            case BYTE -> writer.putByte((int) number);
+            case INT -> writer.putInt((int) number);
+            case LONG -> writer.putLong(number);
+            case TEXT -> {
+                NativeRange text = Objects.requireNonNull(texts[field.index()]);
+                writer.putBytes(text.address(), text.length());
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package io.synap.server.data.queue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.ValueJson;
+import java.util.EnumMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands that publish messages. Confined to one event loop. */
+final class QueuePublishHandlers {
+    private static final FieldSchema MESSAGE = FieldSchema.of(QueueMessageField.SHAPE);
+
+    private final QueueServiceAdapter store;
+    private final CommandLimits limits;
+    private final QueueMessageOptions options = new QueueMessageOptions();
+    private final NativeByteString payload = new NativeByteString();
+    private final Map<QueueMessageField, NativeByteString> texts = new EnumMap<>(QueueMessageField.class);
+    private final NativeByteString headerName = new NativeByteString();
+    private final NativeByteString headerValue = new NativeByteString();
+    /** The trace context of the current command; null for none. */
+    private @Nullable String traceparent;
+
+    QueuePublishHandlers(QueueServiceAdapter store, CommandLimits limits) {
+        this.store = store;
+        this.limits = limits;
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("queue.publish", this::publish).add("queue.mpublish", this::publish);
+    }
+
+    /** Publishes one message, or all of {@code messages} or none. */
+    private void publish(CommandCall call) {
+        store.readQueue(call);
+        JsonObjectReader fields = call.payload();
+        boolean several = fields.has("messages");
+        QueueService commands = store.commands();
+        commands.beginPublish(store.queue);
+        traceparent = call.traceparent();
+        if (several) {
+            for (JsonNode message : fields.array("messages", limits.batchMax())) {
+                add(MESSAGE.check(JsonObjectReader.of(message)));
+            }
+        } else {
+            add(fields);
+        }
+        store.ensureLogCapacityForOperation();
+        OperationOutcome outcome = QueueServiceAdapter.checked(commands.publish());
+        ResultEncoder out = call.out();
+        if (!several) {
+            write(out, outcome, 0);
+            return;
+        }
+        out.beginObject().name("messages").beginArray();
+        for (int i = 0; i < outcome.count(); i++) {
+            write(out, outcome, i);
+        }
+        out.endArray().endObject();
+    }
+
+    private static void write(ResultEncoder out, OperationOutcome outcome, int item) {
+        out.beginObject()
+                .name("message_id")
+                .text(Long.toString(QueueService.messageId(outcome, item)))
+                .name("duplicate")
+                .flag(QueueService.isDuplicate(outcome, item))
+                .endObject();
+    }
+
+    private void add(JsonObjectReader message) {
+        PayloadJsonCodec.read(message, payload);
+        options.clear();
+        for (QueueMessageField field : QueueMessageField.ALL) {
+            if (message.has(field.jsonName())) {
+                read(message, field);
+            }
+        }
+        // The hivellm/synap-compatible API counts retries instead of deliveries.
+        if (message.has("max_retries")) {
+            if (message.has(QueueMessageField.MAX_DELIVERIES.jsonName())) {
+                throw JsonObjectReader.invalid("'max_deliveries' and 'max_retries' exclude each other");
+            }
+            options.set(
+                    QueueMessageField.MAX_DELIVERIES,
+                    QueueSettingsJsonParser.deliveries(message.integer("max_retries")));
+        }
+        addHeaders(message);
+        store.commands().add(payload, options);
+    }
+
+    private void read(JsonObjectReader message, QueueMessageField field) {
+        if (field.isText()) {
+            NativeByteString text = texts.computeIfAbsent(field, same -> new NativeByteString());
+            message.text(field.jsonName(), text);
+            options.set(field, text);
+        } else {
+            options.set(field, message.integer(field.jsonName()));
+        }
+    }
+
+    private void addHeaders(JsonObjectReader message) {
+        JsonNode headers = message.find("headers");
+        String trace = traceparent;
+        if (trace != null && (headers == null || !headers.has(Tracing.HEADER))) {
+            options.addHeader(headerName.set(Tracing.HEADER), headerValue.set(trace));
+        }
+        if (headers == null || headers.isNull()) {
+            return;
+        }
+        if (!headers.isObject()) {
+            throw JsonObjectReader.invalid("field 'headers' must be an object");
+        }
+        for (Map.Entry<String, JsonNode> header : headers.properties()) {
+            ValueJson.read(header.getValue(), headerValue);
+            options.addHeader(headerName.set(header.getKey()), headerValue);
+        }
+    }
+}

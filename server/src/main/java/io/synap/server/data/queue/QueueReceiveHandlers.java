@@ -1,0 +1,164 @@
+package io.synap.server.data.queue;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.List;
+
+/** Handles the commands that receive messages and can wait for them. Confined to one event loop. */
+public final class QueueReceiveHandlers {
+    /** The form of the result. */
+    private enum Form {
+        /** {@code {"messages":[…]}}. */
+        LIST,
+        /** {@code {"message":…}}, null if there is none. */
+        OBJECT,
+        /** The message's fields, all null if there is none. */
+        FIELDS
+    }
+
+    /** The arguments of a command; they stay valid while it waits. */
+    private record Options(
+            int messagesMax,
+            long leaseMillis,
+            long waitMillis,
+            boolean noAck,
+            PayloadJsonCodec.Form payload,
+            Form form) {}
+
+    private final QueueServiceAdapter store;
+
+    private final CommandLimits limits;
+    private final QueueMessageJsonWriter json;
+
+    QueueReceiveHandlers(QueueServiceAdapter store, CommandLimits limits, QueueMessageJsonWriter json) {
+        this.store = store;
+        this.limits = limits;
+        this.json = json;
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("queue.receive", this::receive).add("queue.consume", call -> consume(call, Form.OBJECT));
+    }
+
+    private void receive(CommandCall call) {
+        store.readQueue(call);
+        RequestParameters arguments = call.arguments();
+        long max = arguments.integer("max", 1);
+        if (max < 1 || max > limits.batchMax()) {
+            throw JsonObjectReader.invalid("'max' must be from 1 to " + limits.batchMax());
+        }
+        store.readConsumer(call);
+        receive(call, options(arguments, (int) max, PayloadJsonCodec.Form.TEXT, Form.LIST));
+    }
+
+    /** Receives one message for the short routes. */
+    public void consumeFields(CommandCall call) {
+        consume(call, Form.FIELDS);
+    }
+
+    private void consume(CommandCall call, Form form) {
+        store.readQueue(call);
+        call.name(1, store.consumer, "consumer_id", "consumer");
+        receive(call, options(call.arguments(), 1, PayloadJsonCodec.Form.OCTETS, form));
+    }
+
+    private static Options options(RequestParameters arguments, int max, PayloadJsonCodec.Form payload, Form form) {
+        long lease = lease(arguments);
+        long wait = arguments.integer("wait_ms", 0);
+        if (wait < 0) {
+            throw JsonObjectReader.invalid("'wait_ms' is negative");
+        }
+        return new Options(
+                max,
+                lease,
+                wait,
+                arguments.flag("no_ack"),
+                PayloadJsonCodec.Form.of(arguments.textOrNull("type"), payload),
+                form);
+    }
+
+    /** The length of the lease in milliseconds; 0 for the queue's setting. */
+    static long lease(RequestParameters arguments) {
+        boolean inSeconds = arguments.has("ack_deadline_secs");
+        if (!arguments.has("lease_ms") && !inSeconds) {
+            return 0;
+        }
+        long lease = inSeconds
+                ? QueueSettingsJsonParser.millis(arguments.integer("ack_deadline_secs"))
+                : arguments.integer("lease_ms");
+        if (!QueueSetting.LEASE_MILLIS.allows(lease)) {
+            throw JsonObjectReader.invalid("the lease must be from 1 to " + QueueSetting.MILLIS_MAX + " milliseconds");
+        }
+        return lease;
+    }
+
+    private void receive(CommandCall call, Options options) {
+        int received = 0;
+        boolean absent = false;
+        try {
+            received = receive(store.queue, store.consumer, options);
+        } catch (SynapException refused) {
+            absent = QueueServiceAdapter.isAbsent(refused.code(), call);
+            if (!absent) {
+                throw refused;
+            }
+        }
+        if (received > 0 || absent || options.waitMillis == 0) {
+            if (received == 0) {
+                call.missed();
+            }
+            write(call.out(), options);
+            return;
+        }
+        NativeByteString queue = new NativeByteString().set(store.queue.toArray());
+        NativeByteString consumer = new NativeByteString().set(store.consumer.toArray());
+        LongPollReply poll = (out, last) -> {
+            boolean done = receive(queue, consumer, options) > 0 || last;
+            if (done) {
+                write(out, options);
+            }
+            return done;
+        };
+        call.poll(DataTypeStore.Kind.QUEUE, List.of(queue.toArray()), options.waitMillis, poll);
+    }
+
+    private int receive(NativeByteString queue, NativeByteString consumer, Options options) {
+        store.commands().admit(queue, consumer, options.noAck);
+        return store.receive(queue, consumer, options.messagesMax, options.leaseMillis, options.noAck);
+    }
+
+    private void write(ResultEncoder out, Options options) {
+        MessageCopyBuffer messages = store.receiver().messages();
+        out.beginObject();
+        switch (options.form) {
+            case LIST -> json.receivedAll(out, messages, store.maxDeliveries(), options.payload);
+            case OBJECT -> {
+                out.name("message");
+                if (messages.count() == 0) {
+                    out.nullValue();
+                } else {
+                    out.beginObject().name("id").text(QueueMessageJsonWriter.id(messages.message(0)));
+                    json.received(out, messages, 0, store.maxDeliveries(), options.payload);
+                    out.endObject();
+                }
+            }
+            case FIELDS -> {
+                if (messages.count() == 0) {
+                    QueueMessageJsonWriter.nothing(out);
+                } else {
+                    json.received(out, messages, 0, store.maxDeliveries(), options.payload);
+                }
+            }
+        }
+        out.endObject();
+    }
+}

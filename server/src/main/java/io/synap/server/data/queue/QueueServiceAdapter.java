@@ -1,0 +1,111 @@
+package io.synap.server.data.queue;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.value.NativeByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adapts the queue service for the handlers: it reads names into {@link #queue} and {@link #consumer}, and turns
+ * rejections into exceptions. Confined to one event loop.
+ */
+final class QueueServiceAdapter {
+    private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 128;
+    private static final int RECEIVE_LOG_BYTES = 512;
+    private static final String CONSUMER_DEFAULT = "http";
+
+    final NativeByteString queue = new NativeByteString();
+    final NativeByteString consumer = new NativeByteString();
+
+    private final QueueBatchReceiver receiver;
+    private final QueueService commands;
+
+    private int maxDeliveries;
+
+    QueueServiceAdapter(QueueBatchReceiver receiver) {
+        this.receiver = receiver;
+        this.commands = receiver.commands();
+    }
+
+    QueueService commands() {
+        return commands;
+    }
+
+    QueueBatchReceiver receiver() {
+        return receiver;
+    }
+
+    long now() {
+        return commands.access().now();
+    }
+
+    /** Reads the name of the queue. */
+    void readQueue(CommandCall call) {
+        call.key(queue, "queue", "name");
+        if (queue.length() > EncodedOperation.KEY_BYTES_MAX) {
+            throw new SynapException(ErrorCode.KEY_TOO_LARGE);
+        }
+        call.allowed().requireQueue(commands.access(), queue);
+        call.setMetricSubject(queue);
+    }
+
+    /** Reads the name of the consumer, which is optional. */
+    void readConsumer(CommandCall call) {
+        if (call.arguments().has("consumer") || call.arguments().has("consumer_id")) {
+            call.name(1, consumer, "consumer", "consumer_id");
+        } else {
+            consumer.set(CONSUMER_DEFAULT);
+        }
+    }
+
+    /** Receives messages, as {@link QueueBatchReceiver#receive} does. */
+    int receive(NativeRange from, NativeRange by, int messagesMax, long leaseMillis, boolean noAck) {
+        // Read first, because the shard can leave at any time after the messages were received.
+        maxDeliveries = (int) QueueStatsSnapshot.setting(commands, from, QueueSetting.MAX_DELIVERIES);
+        ensureLogCapacity(RECEIVE_LOG_BYTES + (long) by.length());
+        return receiver.receive(from, by, messagesMax, leaseMillis, noAck);
+    }
+
+    /** The setting of the queue that was last received from, for messages that have none. */
+    int maxDeliveries() {
+        return maxDeliveries;
+    }
+
+    QueueStatsSnapshot report() {
+        return QueueStatsSnapshot.of(commands, queue);
+    }
+
+    /**
+     * Delays the command until the log has capacity for an operation with the queue's name and that many more bytes.
+     */
+    void ensureLogCapacity(long bytes) {
+        if (!commands.access().hasLogSpace(bytes + queue.length() + OVERHEAD_BYTES)) {
+            throw new LogFullException();
+        }
+    }
+
+    /** Delays the command until the log has capacity for the operation that is being written. */
+    void ensureLogCapacityForOperation() {
+        ensureLogCapacity(commands.operationBytes());
+    }
+
+    /** Whether the queue does not exist and the client expects an empty result instead of an error. */
+    static boolean isAbsent(@Nullable ErrorCode rejection, CommandCall call) {
+        return rejection == ErrorCode.QUEUE_NOT_FOUND && call.answersAbsence();
+    }
+
+    /** Returns the outcome, or throws its rejection. */
+    static OperationOutcome checked(OperationOutcome outcome) {
+        ErrorCode rejection = outcome.rejection();
+        if (rejection != null) {
+            throw new SynapException(rejection);
+        }
+        return outcome;
+    }
+}

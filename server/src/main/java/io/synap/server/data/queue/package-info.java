@@ -1,0 +1,5 @@
+/** The commands on queues for all transports. */
+@NullMarked
+package io.synap.server.data.queue;
+
+import org.jspecify.annotations.NullMarked;

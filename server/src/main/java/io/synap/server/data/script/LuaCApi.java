@@ -1,0 +1,398 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.memory.RawMemory;
+import java.lang.invoke.MethodHandle;
+
+/**
+ * The C API of Lua 5.1. Stateless; the first use loads the library.
+ *
+ * <p>Lua raises errors with longjmp, which must never cross a Java frame. So this class has only functions that run no metamethod, or
+ * that are protected. The callers pass no nil or NaN as a key, and {@link LuaInterpreter} refuses no memory while Java calls Lua.
+ */
+final class LuaCApi {
+    static final int NONE = -1;
+    static final int NIL = 0;
+    static final int BOOLEAN = 1;
+    static final int POINTER = 2;
+    static final int NUMBER = 3;
+    static final int STRING = 4;
+    static final int TABLE = 5;
+
+    static final int YIELDED = 1;
+    static final int REGISTRY = -10_000;
+    static final int FIRST_UPVALUE = -10_003;
+
+    // Offsets in lua_State: the depth of calls from C, and that depth when the coroutine was resumed.
+    private static final int C_CALLS = 96;
+    private static final int BASE_C_CALLS = 98;
+
+    private static final MethodHandle NEW_STATE = NativeLuaLoader.function("luaL_newstate", "()J");
+    private static final MethodHandle CLOSE = NativeLuaLoader.function("lua_close", "(J)V");
+    private static final MethodHandle PROTECTED_OPEN = NativeLuaLoader.function("lua_cpcall", "(JJJ)I");
+    private static final MethodHandle LOAD = NativeLuaLoader.function("luaL_loadbuffer", "(JJJJ)I");
+    private static final MethodHandle PROTECTED_CALL = NativeLuaLoader.function("lua_pcall", "(JIII)I");
+    private static final MethodHandle PUSH_THREAD = NativeLuaLoader.function("lua_newthread", "(J)J");
+    private static final MethodHandle RESUME = NativeLuaLoader.function("lua_resume", "(JI)I");
+    private static final MethodHandle YIELD = NativeLuaLoader.leaf("lua_yield", "(JI)I");
+    private static final MethodHandle MOVE = NativeLuaLoader.leaf("lua_xmove", "(JJI)V");
+    private static final MethodHandle COLLECT = NativeLuaLoader.function("lua_gc", "(JII)I");
+    private static final MethodHandle ALLOCATOR = NativeLuaLoader.leaf("lua_getallocf", "(JJ)J");
+    private static final MethodHandle SET_ALLOCATOR = NativeLuaLoader.leaf("lua_setallocf", "(JJJ)V");
+    private static final MethodHandle SET_HOOK = NativeLuaLoader.leaf("lua_sethook", "(JJII)I");
+    private static final MethodHandle FIND_FRAME = NativeLuaLoader.leaf("lua_getstack", "(JIJ)I");
+    private static final MethodHandle DESCRIBE_FRAME = NativeLuaLoader.function("lua_getinfo", "(JJJ)I");
+    private static final MethodHandle RESERVE = NativeLuaLoader.function("lua_checkstack", "(JI)I");
+    private static final MethodHandle TOP = NativeLuaLoader.leaf("lua_gettop", "(J)I");
+    private static final MethodHandle SET_TOP = NativeLuaLoader.leaf("lua_settop", "(JI)V");
+    private static final MethodHandle REPLACE = NativeLuaLoader.leaf("lua_replace", "(JI)V");
+    private static final MethodHandle TYPE = NativeLuaLoader.leaf("lua_type", "(JI)I");
+    private static final MethodHandle IS_NUMBER = NativeLuaLoader.leaf("lua_isnumber", "(JI)I");
+    private static final MethodHandle TO_NUMBER = NativeLuaLoader.leaf("lua_tonumber", "(JI)D");
+    private static final MethodHandle TO_BOOLEAN = NativeLuaLoader.leaf("lua_toboolean", "(JI)I");
+    private static final MethodHandle TO_TEXT = NativeLuaLoader.function("lua_tolstring", "(JIJ)J");
+    private static final MethodHandle TO_THREAD = NativeLuaLoader.leaf("lua_tothread", "(JI)J");
+    private static final MethodHandle PUSH_NIL = NativeLuaLoader.leaf("lua_pushnil", "(J)V");
+    private static final MethodHandle PUSH_BOOLEAN = NativeLuaLoader.leaf("lua_pushboolean", "(JI)V");
+    private static final MethodHandle PUSH_NUMBER = NativeLuaLoader.leaf("lua_pushnumber", "(JD)V");
+    private static final MethodHandle PUSH_VALUE = NativeLuaLoader.leaf("lua_pushvalue", "(JI)V");
+    private static final MethodHandle PUSH_POINTER = NativeLuaLoader.leaf("lua_pushlightuserdata", "(JJ)V");
+    private static final MethodHandle PUSH_TEXT = NativeLuaLoader.function("lua_pushlstring", "(JJJ)V");
+    private static final MethodHandle PUSH_FUNCTION = NativeLuaLoader.function("lua_pushcclosure", "(JJI)V");
+    private static final MethodHandle PUSH_TABLE = NativeLuaLoader.function("lua_createtable", "(JII)V");
+    private static final MethodHandle PUSH_METATABLE = NativeLuaLoader.leaf("lua_getmetatable", "(JI)I");
+    private static final MethodHandle GET = NativeLuaLoader.leaf("lua_rawget", "(JI)V");
+    private static final MethodHandle GET_AT = NativeLuaLoader.leaf("lua_rawgeti", "(JII)V");
+    private static final MethodHandle SET = NativeLuaLoader.function("lua_rawset", "(JI)V");
+    private static final MethodHandle SET_AT = NativeLuaLoader.function("lua_rawseti", "(JII)V");
+    private static final MethodHandle NEXT = NativeLuaLoader.leaf("lua_next", "(JI)I");
+    private static final MethodHandle ALLOCATE = NativeLuaLoader.pointer("(JJJJJ)J");
+
+    private LuaCApi() {}
+
+    static long newState() {
+        try {
+            return (long) NEW_STATE.invokeExact();
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void close(long state) {
+        try {
+            CLOSE.invokeExact(state);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int protectedOpen(long state, long function, long data) {
+        try {
+            return (int) PROTECTED_OPEN.invokeExact(state, function, data);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int load(long state, long code, long length, long name) {
+        try {
+            return (int) LOAD.invokeExact(state, code, length, name);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int protectedCall(long state, int arguments, int results, int handler) {
+        try {
+            return (int) PROTECTED_CALL.invokeExact(state, arguments, results, handler);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long pushThread(long state) {
+        try {
+            return (long) PUSH_THREAD.invokeExact(state);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int resume(long thread, int arguments) {
+        try {
+            return (int) RESUME.invokeExact(thread, arguments);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void move(long from, long to, int values) {
+        try {
+            MOVE.invokeExact(from, to, values);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    /**
+     * Lets a coroutine yield when its hook returns. Does nothing within a metamethod, an iterator or a function that C has called,
+     * where Lua would raise an error. Lua 5.1 has no {@code lua_isyieldable}.
+     */
+    static void tryYield(long thread) {
+        if (RawMemory.getUnsignedShort(thread + C_CALLS) > RawMemory.getUnsignedShort(thread + BASE_C_CALLS)) {
+            return;
+        }
+        try {
+            var _ = (int) YIELD.invokeExact(thread, 0);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int collect(long state, int what, int data) {
+        try {
+            return (int) COLLECT.invokeExact(state, what, data);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long allocator(long state, long data) {
+        try {
+            return (long) ALLOCATOR.invokeExact(state, data);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void setAllocator(long state, long function, long data) {
+        try {
+            SET_ALLOCATOR.invokeExact(state, function, data);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int setHook(long state, long function, int mask, int count) {
+        try {
+            return (int) SET_HOOK.invokeExact(state, function, mask, count);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int findFrame(long state, int level, long debug) {
+        try {
+            return (int) FIND_FRAME.invokeExact(state, level, debug);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int describeFrame(long state, long what, long debug) {
+        try {
+            return (int) DESCRIBE_FRAME.invokeExact(state, what, debug);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int reserve(long state, int slots) {
+        try {
+            return (int) RESERVE.invokeExact(state, slots);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int top(long state) {
+        try {
+            return (int) TOP.invokeExact(state);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void setTop(long state, int index) {
+        try {
+            SET_TOP.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void replace(long state, int index) {
+        try {
+            REPLACE.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int type(long state, int index) {
+        try {
+            return (int) TYPE.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int isNumber(long state, int index) {
+        try {
+            return (int) IS_NUMBER.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static double toNumber(long state, int index) {
+        try {
+            return (double) TO_NUMBER.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int toBoolean(long state, int index) {
+        try {
+            return (int) TO_BOOLEAN.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long toText(long state, int index, long length) {
+        try {
+            return (long) TO_TEXT.invokeExact(state, index, length);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long toThread(long state, int index) {
+        try {
+            return (long) TO_THREAD.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushNil(long state) {
+        try {
+            PUSH_NIL.invokeExact(state);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushBoolean(long state, int value) {
+        try {
+            PUSH_BOOLEAN.invokeExact(state, value);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushNumber(long state, double value) {
+        try {
+            PUSH_NUMBER.invokeExact(state, value);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushValue(long state, int index) {
+        try {
+            PUSH_VALUE.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushPointer(long state, long pointer) {
+        try {
+            PUSH_POINTER.invokeExact(state, pointer);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushText(long state, long address, long length) {
+        try {
+            PUSH_TEXT.invokeExact(state, address, length);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushFunction(long state, long function, int upvalues) {
+        try {
+            PUSH_FUNCTION.invokeExact(state, function, upvalues);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void pushTable(long state, int elements, int fields) {
+        try {
+            PUSH_TABLE.invokeExact(state, elements, fields);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int pushMetatable(long state, int index) {
+        try {
+            return (int) PUSH_METATABLE.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void get(long state, int table) {
+        try {
+            GET.invokeExact(state, table);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void getAt(long state, int table, int position) {
+        try {
+            GET_AT.invokeExact(state, table, position);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void set(long state, int table) {
+        try {
+            SET.invokeExact(state, table);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static void setAt(long state, int table, int position) {
+        try {
+            SET_AT.invokeExact(state, table, position);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static int next(long state, int table) {
+        try {
+            return (int) NEXT.invokeExact(state, table);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long allocate(long function, long data, long block, long oldSize, long size) {
+        try {
+            return (long) ALLOCATE.invokeExact(function, data, block, oldSize, size);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+}

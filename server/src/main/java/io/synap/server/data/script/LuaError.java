@@ -1,0 +1,29 @@
+package io.synap.server.data.script;
+
+/** An error that a function written in Java raises in the script. */
+final class LuaError extends RuntimeException {
+    private final boolean isReply;
+
+    /** The script receives a string that starts with the position of the call. */
+    LuaError(String message) {
+        this(message, false);
+    }
+
+    private LuaError(String message, boolean isReply) {
+        super(message, null, false, false);
+        this.isReply = isReply;
+    }
+
+    /** The script receives a table with the field {@code err}. */
+    static LuaError reply(String line) {
+        return new LuaError(line, true);
+    }
+
+    boolean isReply() {
+        return isReply;
+    }
+
+    String text() {
+        return String.valueOf(getMessage());
+    }
+}

@@ -1,0 +1,230 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.RespText;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** One call of {@code cjson.decode}. It relies on the zero byte after every string of Lua. */
+final class LuaJsonDecoder {
+    private enum Token {
+        T_OBJ_BEGIN,
+        T_OBJ_END,
+        T_ARR_BEGIN,
+        T_ARR_END,
+        T_COLON,
+        T_COMMA,
+        T_STRING,
+        T_NUMBER,
+        T_BOOLEAN,
+        T_NULL,
+        T_END,
+        T_ERROR
+    }
+
+    private static final String PUNCTUATION = "{}[]:,";
+    private static final List<Token> TOKENS = List.of(Token.values());
+    private static final Pattern NUMBER = Pattern.compile(
+            "(?i)[-+]?(?:inf(?:inity)?|nan|0x\\p{XDigit}++|(?:\\d++\\.?\\d*+|\\.\\d++)(?:e[-+]?\\d++)?)");
+    private static final Pattern LENIENT = Pattern.compile("(?i)\\+|-?(?:0[\\dx]|[in])");
+    private static final int NUMBER_BYTES_MAX = 1024;
+
+    private final LuaStackFrame frame;
+    private final LuaJsonLibrary options;
+    private final long start;
+    private long at;
+    private long tokenStart;
+    private String problem = "";
+
+    LuaJsonDecoder(LuaStackFrame frame, LuaJsonLibrary options) {
+        this.frame = frame;
+        this.options = options;
+        start = frame.bytes(1);
+        at = start;
+    }
+
+    int decode() {
+        if (frame.length() >= 2 && (RawMemory.getByte(start) == 0 || RawMemory.getByte(start + 1) == 0)) {
+            throw new LuaError("JSON parser does not support UTF-16 or UTF-32");
+        }
+        value(next(), 1);
+        expect(next(), Token.T_END, "the end");
+        return 1;
+    }
+
+    private void expect(Token found, Token wanted, String description) {
+        if (found != wanted) {
+            throw new LuaError("Expected " + description + " but found " + (found == Token.T_ERROR ? problem : found)
+                    + " at character " + (tokenStart - start + 1));
+        }
+    }
+
+    private void value(Token first, int depth) {
+        switch (first) {
+            case T_STRING, T_NUMBER, T_BOOLEAN, T_NULL -> {}
+            case T_OBJ_BEGIN, T_ARR_BEGIN -> table(first == Token.T_OBJ_BEGIN, depth);
+            default -> expect(first, Token.T_NULL, "value");
+        }
+    }
+
+    private void table(boolean isObject, int depth) {
+        if (depth > Math.min(LuaStackFrame.DEPTH_MAX, options.get(LuaJsonLibrary.Option.DECODE_MAX_DEPTH))) {
+            throw new LuaError("Found too many nested data structures (" + depth + ") at character " + (at - start));
+        }
+        frame.reserve(4, "table");
+        LuaCApi.pushTable(frame.state, 0, 0);
+        Token end = isObject ? Token.T_OBJ_END : Token.T_ARR_END;
+        Token token = next();
+        for (int i = 1; i > 1 || token != end; i++) {
+            if (isObject) {
+                expect(token, Token.T_STRING, "object key string");
+                expect(next(), Token.T_COLON, "colon");
+                value(next(), depth + 1);
+                frame.setField();
+            } else {
+                value(token, depth + 1);
+                LuaCApi.setAt(frame.state, -2, i);
+            }
+            token = next();
+            if (token == end) {
+                return;
+            }
+            expect(token, Token.T_COMMA, isObject ? "comma or object end" : "comma or array end");
+            token = next();
+        }
+    }
+
+    /** Reads a token, and pushes its value if it has one. */
+    private Token next() {
+        frame.check();
+        int first = RawMemory.getByte(at);
+        while (first == ' ' || first == '\t' || first == '\n' || first == '\r') {
+            first = RawMemory.getByte(++at);
+        }
+        tokenStart = at;
+        if (first == '"') {
+            return string();
+        } else if (first == 0) {
+            return Token.T_END;
+        } else if (PUNCTUATION.indexOf(first) >= 0) {
+            at++;
+            return TOKENS.get(PUNCTUATION.indexOf(first));
+        } else if (skip("true") || skip("false")) {
+            frame.push(first == 't');
+            return Token.T_BOOLEAN;
+        } else if (skip("null")) {
+            LuaCApi.pushPointer(frame.state, 0);
+            return Token.T_NULL;
+        }
+        return first == '.' ? error("invalid token") : number(first == '-' || isDigit(first));
+    }
+
+    private boolean skip(String word) {
+        for (int i = 0; i < word.length(); i++) {
+            if (RawMemory.getByte(at + i) != word.charAt(i)) {
+                return false;
+            }
+        }
+        at += word.length();
+        return true;
+    }
+
+    private Token error(String what) {
+        problem = what;
+        tokenStart = at;
+        return Token.T_ERROR;
+    }
+
+    private static boolean isDigit(int octet) {
+        return octet >= '0' && octet <= '9';
+    }
+
+    private Token number(boolean isExpected) {
+        int length = 0;
+        while (length < NUMBER_BYTES_MAX
+                && RawMemory.getByte(at + length) > ' '
+                && ",]}".indexOf(RawMemory.getByte(at + length)) < 0) {
+            length++;
+        }
+        if (RespText.isLong(at, length)) {
+            frame.push((double) RespText.toLong(at, length));
+            at += length;
+            return Token.T_NUMBER;
+        }
+        String text = LuaStackFrame.text(at, length).toLowerCase(Locale.ROOT);
+        Matcher number = NUMBER.matcher(text);
+        if (!number.lookingAt()
+                || (options.get(LuaJsonLibrary.Option.DECODE_INVALID_NUMBERS) == 0
+                        && LENIENT.matcher(text).lookingAt())) {
+            return error(isExpected ? "invalid number" : "invalid token");
+        }
+        String found = number.group();
+        at += found.length();
+        if (found.contains("n")) {
+            frame.push(
+                    found.endsWith("nan")
+                            ? Double.NaN
+                            : found.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY);
+        } else {
+            frame.push(Double.parseDouble(found.contains("x") ? found + "p0" : found));
+        }
+        return Token.T_NUMBER;
+    }
+
+    private Token string() {
+        ScriptOutputBuffer out = frame.out.clear();
+        for (at++; RawMemory.getByte(at) != '"'; ) {
+            int octet = RawMemory.getByte(at);
+            if (octet == 0) {
+                return error("unexpected end of string");
+            } else if (octet != '\\') {
+                out.put(octet);
+                at++;
+            } else if (RawMemory.getByte(at + 1) == 'u') {
+                if (!unicode(out)) {
+                    return error("invalid unicode escape code");
+                }
+            } else {
+                int escape = LuaJsonEncoder.ESCAPES.indexOf(RawMemory.getByte(at + 1));
+                if (escape < 0) {
+                    return error("invalid escape code");
+                }
+                out.put(LuaJsonEncoder.ESCAPED.charAt(escape));
+                at += 2;
+            }
+        }
+        at++;
+        frame.push(out);
+        return Token.T_STRING;
+    }
+
+    private boolean unicode(ScriptOutputBuffer out) {
+        int code = escaped(at);
+        if (code < 0 || Character.isLowSurrogate((char) code)) {
+            return false;
+        }
+        if (Character.isHighSurrogate((char) code)) {
+            int low = escaped(at + 6);
+            if (!Character.isLowSurrogate((char) low)) {
+                return false;
+            }
+            code = Character.toCodePoint((char) code, (char) low);
+        }
+        at += 6L * Character.charCount(code);
+        out.put(Character.toString(code).getBytes(StandardCharsets.UTF_8));
+        return true;
+    }
+
+    /** The number of an escape with four hexadecimal digits; -1 if there is none. */
+    private static int escaped(long address) {
+        String text = LuaStackFrame.text(address, 6);
+        boolean isValid = text.length() == 6
+                && text.startsWith("\\u")
+                && text.chars().skip(2).allMatch(HexFormat::isHexDigit);
+        return isValid ? HexFormat.fromHexDigits(text, 2, 6) : -1;
+    }
+}

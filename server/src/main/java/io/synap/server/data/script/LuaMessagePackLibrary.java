@@ -1,0 +1,194 @@
+package io.synap.server.data.script;
+
+import java.util.Map;
+
+/** The table {@code cmsgpack}. An instance serves one call. */
+final class LuaMessagePackLibrary {
+    /** A deeper table is packed as nil. */
+    private static final int NESTING_MAX = 16;
+
+    private final LuaStackFrame frame;
+    private final ScriptOutputBuffer out;
+    private long at;
+    private long end;
+
+    private LuaMessagePackLibrary(LuaStackFrame frame) {
+        this.frame = frame;
+        this.out = frame.out.clear();
+    }
+
+    static void addTo(Map<String, LuaStackFrame.Builtin> all) {
+        all.put("cmsgpack.pack", frame -> new LuaMessagePackLibrary(frame).pack());
+        all.put("cmsgpack.unpack", frame -> new LuaMessagePackLibrary(frame).unpack(0, 0));
+        all.put("cmsgpack.unpack_one", frame -> new LuaMessagePackLibrary(frame).unpack(1, frame.integer(2, 0)));
+        all.put(
+                "cmsgpack.unpack_limit",
+                frame -> new LuaMessagePackLibrary(frame).unpack((long) frame.number(2), frame.integer(3, 0)));
+    }
+
+    private int pack() {
+        int count = frame.top();
+        if (count == 0) {
+            throw frame.badArgument(0, "MessagePack pack needs input.");
+        }
+        for (int i = 1; i <= count; i++) {
+            write(i, 0);
+        }
+        return frame.push(out);
+    }
+
+    private void write(int index, int depth) {
+        int type = frame.type(index);
+        if (type == LuaCApi.STRING) {
+            long text = frame.bytes(index);
+            int length = frame.length();
+            if (length >= 32 && length <= 0xff) {
+                out.put(0xd9).put(length);
+            } else {
+                header(length, 32, 0xa0, 0xda);
+            }
+            out.put(text, length);
+        } else if (type == LuaCApi.NUMBER) {
+            writeNumber(frame.number(index));
+        } else if (type == LuaCApi.TABLE && depth < NESTING_MAX) {
+            writeTable(index, depth + 1);
+        } else {
+            out.put(type != LuaCApi.BOOLEAN ? 0xc0 : frame.isTrue(index) ? 0xc3 : 0xc2);
+        }
+    }
+
+    private void header(int count, int shortEnd, int shortType, int type) {
+        if (count < shortEnd) {
+            out.put(shortType | count);
+        } else {
+            out.put(count <= 0xffff ? type : type + 1).put(count, count <= 0xffff ? 2 : 4, true);
+        }
+    }
+
+    private void writeNumber(double number) {
+        long integer = (long) number;
+        if (number != (double) integer || number >= 0x1p63) {
+            if ((float) number == number) {
+                out.put(0xca).put(Float.floatToRawIntBits((float) number), 4, true);
+            } else {
+                out.put(0xcb).put(Double.doubleToRawLongBits(number), 8, true);
+            }
+        } else if (integer >= -32 && integer <= 127) {
+            out.put((int) integer);
+        } else {
+            int bits = Long.SIZE
+                    - (integer < 0 ? Long.numberOfLeadingZeros(~integer) - 1 : Long.numberOfLeadingZeros(integer));
+            int width = bits <= 8 ? 0 : bits <= 16 ? 1 : bits <= 32 ? 2 : 3;
+            out.put((integer < 0 ? 0xd0 : 0xcc) + width).put(integer, 1 << width, true);
+        }
+    }
+
+    private void writeTable(int table, int depth) {
+        frame.reserve(4, "table");
+        int top = frame.top();
+        boolean isArray = frame.lastPosition(table) == frame.entries();
+        int count = frame.entries();
+        if (isArray) {
+            header(count, 16, 0x90, 0xdc);
+            for (int i = 1; i <= count; i++) {
+                LuaCApi.getAt(frame.state, table, i);
+                write(top + 1, depth);
+                frame.pop(1);
+            }
+        } else {
+            header(count, 16, 0x80, 0xde);
+            for (frame.pushNil(); frame.next(table); frame.pop(1)) {
+                write(top + 1, depth);
+                write(top + 2, depth);
+            }
+        }
+    }
+
+    /** With a limit or an offset, the first result is the next offset, or -1 at the end. */
+    private int unpack(long limit, long offset) {
+        long start = frame.bytes(1);
+        int length = frame.length();
+        if (offset < 0 || limit < 0) {
+            throw new LuaError("Invalid request to unpack with offset of " + offset + " and limit of " + length + ".");
+        }
+        if (offset > length) {
+            throw new LuaError("Start offset " + offset + " greater than input length " + length + ".");
+        }
+        boolean readsAll = limit == 0 && offset == 0;
+        at = start + offset;
+        end = start + length;
+        int base = frame.top();
+        int count = 0;
+        for (; at < end && (readsAll || count < limit); count++) {
+            read(0);
+        }
+        if (readsAll) {
+            return count;
+        }
+        frame.reserve(count + 1, "too many results");
+        frame.push(at == end ? -1 : (double) (at - start));
+        for (int i = 1; i <= count; i++) {
+            LuaCApi.pushValue(frame.state, base + i);
+        }
+        return count + 1;
+    }
+
+    private void read(int depth) {
+        frame.check();
+        frame.reserve(3, "too many return values at once; use unpack_one or unpack_limit instead.");
+        if (depth > LuaStackFrame.DEPTH_MAX) {
+            throw new LuaError("Too many nested data structures in input.");
+        }
+        int type = (int) bits(1);
+        switch (type) {
+            case 0xc0 -> frame.pushNil();
+            case 0xc2, 0xc3 -> frame.push(type == 0xc3);
+            case 0xca -> frame.push(Float.intBitsToFloat((int) bits(4)));
+            case 0xcb -> frame.push(Double.longBitsToDouble(bits(8)));
+            case 0xcc, 0xcd, 0xce, 0xcf, 0xd0, 0xd1, 0xd2, 0xd3 ->
+                frame.push(LuaStructLibrary.number(bits(1 << (type & 3)), 1 << (type & 3), type >= 0xd0));
+            case 0xd9, 0xda, 0xdb -> readString(bits(1 << (type - 0xd9)));
+            case 0xdc, 0xdd, 0xde, 0xdf -> readTable(bits(2 << (type & 1)), type >= 0xde, depth);
+            default -> {
+                if (type < 0x80 || type >= 0xe0) {
+                    frame.push((byte) type);
+                } else if (type < 0xa0) {
+                    readTable(type & 0xf, type < 0x90, depth);
+                } else if (type < 0xc0) {
+                    readString(type & 0x1f);
+                } else {
+                    throw new LuaError("Bad data format in input.");
+                }
+            }
+        }
+    }
+
+    private void readString(long length) {
+        frame.push(take(length), (int) length);
+    }
+
+    private void readTable(long count, boolean isMap, int depth) {
+        LuaCApi.pushTable(frame.state, 0, 0);
+        for (int i = 1; i <= count; i++) {
+            read(depth + 1);
+            if (isMap) {
+                read(depth + 1);
+                frame.setCheckedField();
+            } else {
+                LuaCApi.setAt(frame.state, -2, i);
+            }
+        }
+    }
+
+    private long bits(int bytes) {
+        return LuaStructLibrary.read(take(bytes), bytes, true);
+    }
+
+    private long take(long bytes) {
+        if (bytes > end - at) {
+            throw new LuaError("Missing bytes in input.");
+        }
+        at += bytes;
+        return at - bytes;
+    }
+}

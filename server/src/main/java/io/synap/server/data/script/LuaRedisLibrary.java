@@ -1,0 +1,272 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.protocol.resp.RespText;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** The functions of the table {@code redis}. Confined to the thread of its interpreter. */
+final class LuaRedisLibrary {
+    private static final Logger LOG = LoggerFactory.getLogger(LuaRedisLibrary.class);
+    private static final List<Level> LEVELS = List.of(Level.TRACE, Level.DEBUG, Level.INFO, Level.WARN);
+    private static final int LOG_CHARACTERS_MAX = 1024;
+    private static final int LOG_LINES_MAX = 1000;
+
+    private final RespArguments command = new RespArguments();
+    private @Nullable ScriptCommandHost host;
+    private boolean resp3;
+    private int logged;
+
+    /** The next byte of the reply that is being converted. */
+    private long at;
+
+    void addTo(Map<String, LuaStackFrame.Builtin> all) {
+        all.put("redis.call", frame -> call(frame, true));
+        all.put("redis.pcall", frame -> call(frame, false));
+        all.put("redis.acl_check_cmd", this::check);
+        all.put("redis.setresp", this::setProtocol);
+        all.put("redis.log", this::log);
+        all.put("redis.sha1hex", LuaRedisLibrary::sha1);
+        all.put("redis.set_repl", LuaRedisLibrary::setReplication);
+        all.put("redis.error_reply", frame -> reply(frame, true));
+        all.put("redis.status_reply", frame -> reply(frame, false));
+    }
+
+    void begin(@Nullable ScriptCommandHost next) {
+        host = next;
+        resp3 = false;
+        logged = 0;
+    }
+
+    boolean isResp3() {
+        return resp3;
+    }
+
+    private ScriptCommandHost host() {
+        if (host == null) {
+            throw LuaError.reply("ERR commands cannot be called while a library is loaded");
+        }
+        return host;
+    }
+
+    private int call(LuaStackFrame frame, boolean raises) {
+        String error = readCommand(frame);
+        if (error == null) {
+            at = host().call(command, resp3);
+            if (RawMemory.getByte(at) != '-') {
+                push(frame);
+                return 1;
+            }
+            error = errorLine();
+        }
+        if (raises) {
+            throw LuaError.reply(error);
+        }
+        return frame.pushError(error);
+    }
+
+    private int check(LuaStackFrame frame) {
+        String error = readCommand(frame);
+        if (error != null) {
+            throw LuaError.reply(error);
+        }
+        at = host().check(command);
+        if (RawMemory.getByte(at) == '-') {
+            throw LuaError.reply(errorLine());
+        }
+        return frame.push(RawMemory.getByte(at + 1) == '1');
+    }
+
+    /** Returns an error, or null. */
+    private @Nullable String readCommand(LuaStackFrame frame) {
+        int count = frame.top();
+        if (count == 0) {
+            return "ERR Please specify at least one argument for this redis lib call";
+        }
+        ScriptOutputBuffer out = frame.out.clear();
+        command.begin();
+        for (int i = 1; i <= count; i++) {
+            int start = out.length();
+            switch (frame.type(i)) {
+                case LuaCApi.STRING -> out.put(frame.bytes(i), frame.length());
+                case LuaCApi.NUMBER -> out.shortest(frame.number(i));
+                default -> {
+                    return "ERR Lua redis lib command arguments must be strings or integers";
+                }
+            }
+            command.add(start, out.length() - start);
+        }
+        command.base(out.address());
+        return null;
+    }
+
+    private String errorLine() {
+        long start = at + 1;
+        return LuaStackFrame.text(start, skipLine());
+    }
+
+    /** Returns the length of the line without its type. */
+    private int skipLine() {
+        long start = ++at;
+        while (RawMemory.getByte(at) != '\r') {
+            at++;
+        }
+        at += 2;
+        return (int) (at - 2 - start);
+    }
+
+    private void push(LuaStackFrame frame) {
+        frame.check();
+        int type = RawMemory.getByte(at);
+        long line = at + 1;
+        int length = skipLine();
+        switch (type) {
+            case ':' -> frame.push((double) RespText.toLong(line, length));
+            case '_' -> frame.pushNil();
+            case '#' -> frame.push(RawMemory.getByte(line) == 't');
+            case '+', '-', '(' -> {
+                frame.beginTable(
+                        type == '+'
+                                ? LuaStringConstant.OK
+                                : type == '-' ? LuaStringConstant.ERR : LuaStringConstant.BIG_NUMBER);
+                frame.push(line, length);
+                frame.setField();
+            }
+            case ',' -> {
+                frame.beginTable(LuaStringConstant.DOUBLE);
+                frame.push(DoubleText.parse(line, length));
+                frame.setField();
+            }
+            default -> pushCounted(frame, type, (int) RespText.toLong(line, length));
+        }
+    }
+
+    private void pushCounted(LuaStackFrame frame, int type, int count) {
+        if (count < 0) {
+            frame.push(false);
+        } else if (type == '$') {
+            frame.push(at, count);
+            at += count + 2L;
+        } else if (type == '=') {
+            pushVerbatim(frame, count);
+        } else if (type == '%' || type == '~') {
+            frame.reserve(8, "reply");
+            frame.beginTable(type == '%' ? LuaStringConstant.MAP : LuaStringConstant.SET);
+            LuaCApi.pushTable(frame.state, 0, 0);
+            for (int i = 0; i < count; i++) {
+                push(frame);
+                if (type == '%') {
+                    push(frame);
+                } else {
+                    frame.push(true);
+                }
+                frame.setCheckedField();
+            }
+            frame.setField();
+        } else {
+            frame.reserve(8, "reply");
+            LuaCApi.pushTable(frame.state, count, 0);
+            for (int i = 1; i <= count; i++) {
+                push(frame);
+                LuaCApi.setAt(frame.state, -2, i);
+            }
+        }
+    }
+
+    private void pushVerbatim(LuaStackFrame frame, int length) {
+        frame.beginTable(LuaStringConstant.VERBATIM);
+        frame.beginTable(LuaStringConstant.STRING);
+        frame.push(at + 4, length - 4);
+        frame.setField();
+        frame.push(LuaStringConstant.FORMAT);
+        frame.push(at, 3);
+        frame.setField();
+        frame.setField();
+        at += length + 2L;
+    }
+
+    private int setProtocol(LuaStackFrame frame) {
+        if (frame.top() != 1) {
+            throw LuaError.reply("ERR redis.setresp() requires one argument.");
+        }
+        int version = (int) LuaCApi.toNumber(frame.state, 1);
+        if (version != 2 && version != 3) {
+            throw LuaError.reply("ERR RESP version must be 2 or 3.");
+        }
+        resp3 = version == 3;
+        return 0;
+    }
+
+    /** Every write is logged and replicated, whatever the flags are. */
+    private static int setReplication(LuaStackFrame frame) {
+        if (frame.top() != 1) {
+            throw LuaError.reply("ERR redis.set_repl() requires one argument.");
+        }
+        if (((int) LuaCApi.toNumber(frame.state, 1) & ~3) != 0) {
+            throw LuaError.reply("ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+        }
+        return 0;
+    }
+
+    private int log(LuaStackFrame frame) {
+        if (frame.top() < 2) {
+            throw LuaError.reply("ERR redis.log() requires two arguments or more.");
+        }
+        if (LuaCApi.isNumber(frame.state, 1) == 0) {
+            throw LuaError.reply("ERR First argument must be a number (log level).");
+        }
+        int level = (int) frame.number(1);
+        if (level < 0 || level >= LEVELS.size()) {
+            throw LuaError.reply("ERR Invalid debug level.");
+        }
+        if (LOG.isEnabledForLevel(LEVELS.get(level)) && logged < LOG_LINES_MAX) {
+            StringJoiner line = new StringJoiner(" ");
+            for (int i = 2; i <= frame.top() && line.length() < LOG_CHARACTERS_MAX; i++) {
+                if (frame.type(i) == LuaCApi.STRING || frame.type(i) == LuaCApi.NUMBER) {
+                    line.add(LuaStackFrame.text(frame.bytes(i), LOG_CHARACTERS_MAX));
+                }
+            }
+            String text = new String(line.toString().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+            LOG.atLevel(LEVELS.get(level))
+                    .log(
+                            "script: {}{}",
+                            text.replaceAll("\\p{Cntrl}", " "),
+                            ++logged == LOG_LINES_MAX ? " (further lines of this script are left out)" : "");
+        }
+        return 0;
+    }
+
+    private static int sha1(LuaStackFrame frame) {
+        if (frame.top() != 1) {
+            throw LuaError.reply("ERR wrong number of arguments");
+        }
+        boolean isText = frame.type(1) == LuaCApi.STRING || frame.type(1) == LuaCApi.NUMBER;
+        return frame.push(LuaScript.sha1(
+                isText ? RawMemory.segment(frame.bytes(1), frame.length()).asByteBuffer() : ByteBuffer.allocate(0)));
+    }
+
+    private static int reply(LuaStackFrame frame, boolean isError) {
+        if (frame.top() != 1 || frame.type(1) != LuaCApi.STRING) {
+            return frame.pushError("ERR wrong number or type of arguments");
+        }
+        if (isError) {
+            String text = frame.text(1);
+            String line = text.startsWith("-") ? text.substring(1) : text;
+            return frame.pushError(
+                    (line.contains(" ") ? line : "ERR " + line).replaceFirst("(?<![\r\n])[\r\n]++$", ""));
+        }
+        frame.beginTable(LuaStringConstant.OK);
+        LuaCApi.pushValue(frame.state, 1);
+        frame.setField();
+        return 1;
+    }
+}

@@ -1,0 +1,124 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.EnumSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The code of a script or of a function library. Thread-safe. */
+public final class LuaScript {
+    public static final int BYTES_MAX = 1024 * 1024;
+
+    /** One instruction can join all operands of an expression, and so multiply the memory in use by their number. */
+    private static final int UNGUARDED_JOINS_MAX = 8;
+
+    private final byte[] code;
+    private final String digest;
+    private final int start;
+    private final @Nullable Set<ScriptFlag> flags;
+    private final boolean joinsMuch;
+
+    /** Whether the cache has it. */
+    volatile boolean isCached;
+
+    private LuaScript(byte[] code, int start, @Nullable Set<ScriptFlag> flags) {
+        this.code = code;
+        this.digest = sha1(ByteBuffer.wrap(code));
+        this.start = start;
+        this.flags = flags;
+        int joins = 0;
+        for (int i = 1; i < code.length; i++) {
+            joins += code[i] == '.' && code[i - 1] == '.' ? 1 : 0;
+        }
+        joinsMuch = joins > UNGUARDED_JOINS_MAX;
+    }
+
+    /** @throws SynapException if its first line is a wrong shebang */
+    public static LuaScript of(byte[] code) {
+        String line = shebang(code, "Invalid script shebang");
+        if (line.isEmpty()) {
+            return new LuaScript(code, 0, null);
+        }
+        List<String> words = words(line);
+        if (!words.getFirst().equals("#!lua")) {
+            throw error("Unexpected engine in script shebang: " + words.getFirst());
+        }
+        Set<ScriptFlag> flags = EnumSet.noneOf(ScriptFlag.class);
+        for (String option : words.subList(1, words.size())) {
+            if (!option.startsWith("flags=")) {
+                throw error("Unknown lua shebang option: " + option);
+            }
+            String names = option.substring("flags=".length());
+            for (String name : names.isEmpty() ? new String[0] : names.split(",", -1)) {
+                flags.add(
+                        ScriptFlag.named(name).orElseThrow(() -> error("Unexpected flag in script shebang: " + name)));
+            }
+        }
+        return new LuaScript(code, line.length(), flags);
+    }
+
+    static LuaScript ofLibrary(byte[] code) {
+        return new LuaScript(code, shebang(code, "Invalid library metadata").length(), null);
+    }
+
+    /** The first line if it starts with {@code #!}; otherwise empty. */
+    static String shebang(byte[] code, String unfinished) {
+        if (code.length < 2 || code[0] != '#' || code[1] != '!') {
+            return "";
+        }
+        String text = new String(code, StandardCharsets.ISO_8859_1);
+        if (text.indexOf('\n') < 0) {
+            throw error(unfinished);
+        }
+        return text.substring(0, text.indexOf('\n'));
+    }
+
+    static List<String> words(String line) {
+        return List.of(line.strip().split("\\s+", -1));
+    }
+
+    static SynapException error(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+
+    static String sha1(ByteBuffer bytes) {
+        try {
+            MessageDigest digest = MessageDigest.getInstance("SHA-1");
+            digest.update(bytes);
+            return HexFormat.of().formatHex(digest.digest());
+        } catch (NoSuchAlgorithmException missing) {
+            throw new IllegalStateException(missing);
+        }
+    }
+
+    /** The array must not be modified. */
+    public byte[] code() {
+        return code;
+    }
+
+    /** SHA-1, in lower case. */
+    public String digest() {
+        return digest;
+    }
+
+    /** Those of its shebang; null if it has none. */
+    public @Nullable Set<ScriptFlag> flags() {
+        return flags;
+    }
+
+    /** Where the code begins after the shebang. */
+    int start() {
+        return start;
+    }
+
+    boolean joinsMuch() {
+        return joinsMuch;
+    }
+}

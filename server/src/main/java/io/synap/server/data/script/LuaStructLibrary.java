@@ -1,0 +1,186 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.memory.RawMemory;
+import java.util.Map;
+
+/** The table {@code struct}: converts between values and C structures. An instance reads one format. */
+final class LuaStructLibrary {
+    private static final int INTEGER_BYTES_MAX = 32;
+
+    private final LuaStackFrame frame;
+    private long format;
+    private boolean bigEndian;
+    private int alignment = 1;
+    private int option;
+    private int size;
+
+    private LuaStructLibrary(LuaStackFrame frame) {
+        this.frame = frame;
+        this.format = frame.bytes(1);
+    }
+
+    static void addTo(Map<String, LuaStackFrame.Builtin> all) {
+        all.put("struct.pack", frame -> new LuaStructLibrary(frame).pack());
+        all.put("struct.unpack", frame -> new LuaStructLibrary(frame).unpack());
+        all.put("struct.size", frame -> new LuaStructLibrary(frame).size());
+    }
+
+    /** Reads the next option that has data; false at the end. */
+    private boolean next() {
+        while (true) {
+            frame.check();
+            option = RawMemory.getByte(format++);
+            switch (option) {
+                case 0 -> {
+                    return false;
+                }
+                case ' ' -> {}
+                case '<', '>' -> bigEndian = option == '>';
+                case '!' -> {
+                    alignment = count(Long.BYTES);
+                    if (Integer.bitCount(alignment) != 1) {
+                        throw new LuaError("alignment " + alignment + " is not a power of 2");
+                    }
+                }
+                default -> {
+                    size = sizeOfOption();
+                    return true;
+                }
+            }
+        }
+    }
+
+    private int sizeOfOption() {
+        return switch (option) {
+            case 'b', 'B', 'x' -> 1;
+            case 'h', 'H' -> 2;
+            case 'f' -> 4;
+            case 'l', 'L', 'T', 'd' -> 8;
+            case 's' -> 0;
+            case 'c' -> count(1);
+            case 'i', 'I' -> {
+                int bytes = count(4);
+                if (bytes > INTEGER_BYTES_MAX) {
+                    throw new LuaError("integral size " + bytes + " is larger than limit of " + INTEGER_BYTES_MAX);
+                }
+                yield bytes;
+            }
+            default -> throw frame.badArgument(1, "invalid format option '" + (char) (option & 0xff) + "'");
+        };
+    }
+
+    private int count(int absent) {
+        long start = format;
+        long count = 0;
+        for (; RawMemory.getByte(format) >= '0' && RawMemory.getByte(format) <= '9'; format++) {
+            count = count * 10 + RawMemory.getByte(format) - '0';
+            if (count > Integer.MAX_VALUE) {
+                throw new LuaError("integral size overflow");
+            }
+        }
+        return format == start ? absent : (int) count;
+    }
+
+    private int padding(long position) {
+        int unit = Math.min(size, alignment);
+        return size == 0 || option == 'c' ? 0 : (int) ((unit - (position & (unit - 1))) & (unit - 1));
+    }
+
+    private int pack() {
+        ScriptOutputBuffer out = frame.out.clear();
+        int argument = 2;
+        while (next()) {
+            out.put(0, padding(out.length()), false);
+            switch (option) {
+                case 'x' -> out.put(0);
+                case 'f' -> out.put(Float.floatToRawIntBits((float) frame.number(argument++)), size, bigEndian);
+                case 'd' -> out.put(Double.doubleToRawLongBits(frame.number(argument++)), size, bigEndian);
+                case 'c', 's' -> {
+                    long text = frame.bytes(argument++);
+                    if (frame.length() < size) {
+                        throw frame.badArgument(argument, "string too short");
+                    }
+                    out.put(text, (size == 0 ? frame.length() : size) + (option == 's' ? 1 : 0));
+                }
+                default -> {
+                    double number = frame.number(argument++);
+                    out.put(number < 0x1p63 ? (long) number : (long) (number - 0x1p64), size, bigEndian);
+                }
+            }
+        }
+        return frame.push(out);
+    }
+
+    private int unpack() {
+        long data = frame.bytes(2);
+        int length = frame.length();
+        long at = frame.integer(3, 1) - 1;
+        if (at < 0) {
+            throw frame.badArgument(3, "offset must be 1 or greater");
+        }
+        int base = frame.top();
+        for (at = Math.min(at, Integer.MAX_VALUE); next(); at += size) {
+            at += padding(at);
+            if (option == 'c' && size == 0) {
+                if (frame.top() == base || LuaCApi.isNumber(frame.state, -1) == 0) {
+                    throw new LuaError("format 'c0' needs a previous size");
+                }
+                size = (int) frame.number(-1);
+                frame.pop(1);
+            }
+            if (size < 0 || at + size > length) {
+                throw frame.badArgument(2, "data string too short");
+            }
+            frame.reserve(2, "too many results");
+            push(data + at, (int) (length - at));
+        }
+        frame.push((double) at + 1);
+        return frame.top() - base;
+    }
+
+    private void push(long address, int left) {
+        switch (option) {
+            case 'x' -> {}
+            case 'c' -> frame.push(address, size);
+            case 'f' -> frame.push(Float.intBitsToFloat((int) read(address, size, bigEndian)));
+            case 'd' -> frame.push(Double.longBitsToDouble(read(address, size, bigEndian)));
+            case 's' -> {
+                while (RawMemory.getByte(address + size) != 0) {
+                    size++;
+                }
+                if (size == left) {
+                    throw new LuaError("unfinished string in data");
+                }
+                frame.push(address, size++);
+            }
+            default -> frame.push(number(read(address, size, bigEndian), size, Character.isLowerCase(option)));
+        }
+    }
+
+    static long read(long address, int bytes, boolean bigEndian) {
+        long bits = 0;
+        for (int i = 0; i < bytes; i++) {
+            bits = bits << 8 | RawMemory.getUnsignedByte(address + (bigEndian ? i : bytes - 1 - i));
+        }
+        return bits;
+    }
+
+    static double number(long bits, int bytes, boolean isSigned) {
+        int unused = Math.max(0, Long.SIZE - 8 * bytes);
+        if (isSigned) {
+            return (double) (bits << unused >> unused);
+        }
+        return bits >= 0 ? (double) bits : 2 * (double) (bits >>> 1 | (bits & 1));
+    }
+
+    private int size() {
+        long total = 0;
+        while (next()) {
+            if (option == 's' || (option == 'c' && size == 0)) {
+                throw frame.badArgument(1, "options 'c0' - 's' have undefined sizes");
+            }
+            total += (long) padding(total) + size;
+        }
+        return frame.push((double) total);
+    }
+}

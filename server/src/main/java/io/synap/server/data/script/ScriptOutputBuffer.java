@@ -1,0 +1,115 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.RespText;
+import java.nio.charset.StandardCharsets;
+
+/** Bytes that are collected in native memory. Confined to one thread at a time. */
+public final class ScriptOutputBuffer {
+    private static final int KEPT_BYTES = 64 * 1024;
+    private static final int NUMBER_BYTES_MAX = 40;
+
+    private final NativeBuffer buffer = NativeBuffer.uncounted(1024);
+    private long address = buffer.address();
+    private long capacity = buffer.capacity();
+    private long bytesMax = Integer.MAX_VALUE;
+    private int length;
+
+    /** The output would exceed its limit. */
+    static final class Full extends RuntimeException {
+        Full() {
+            super("the output is too large", null, false, false);
+        }
+    }
+
+    void limit(long bytes) {
+        bytesMax = bytes;
+    }
+
+    public long address() {
+        return address;
+    }
+
+    public int length() {
+        return length;
+    }
+
+    /** Empties it, and releases the memory of a large content. */
+    public ScriptOutputBuffer clear() {
+        length = 0;
+        if (capacity > KEPT_BYTES) {
+            buffer.shrinkTo(KEPT_BYTES);
+            address = buffer.address();
+            capacity = buffer.capacity();
+        }
+        return this;
+    }
+
+    /** Appends bytes without setting them, and returns their address. */
+    public long extend(long bytes) {
+        if (length + bytes > capacity) {
+            if (length + bytes > bytesMax) {
+                throw new Full();
+            }
+            address = buffer.ensure(length + bytes, length);
+            capacity = Math.min(buffer.capacity(), bytesMax);
+        }
+        length += (int) bytes;
+        return address + length - bytes;
+    }
+
+    ScriptOutputBuffer put(int octet) {
+        RawMemory.putByte(extend(1), (byte) octet);
+        return this;
+    }
+
+    public ScriptOutputBuffer put(long source, int bytes) {
+        RawMemory.copy(source, extend(bytes), bytes);
+        return this;
+    }
+
+    ScriptOutputBuffer put(byte[] bytes) {
+        RawMemory.copy(bytes, 0, extend(bytes.length), bytes.length);
+        return this;
+    }
+
+    /** Each character is one byte. */
+    public ScriptOutputBuffer put(String text) {
+        return put(text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** The lowest bytes of a number. */
+    ScriptOutputBuffer put(long number, int bytes, boolean bigEndian) {
+        for (int i = 0; i < bytes; i++) {
+            int place = bigEndian ? bytes - 1 - i : i;
+            put(place < Long.BYTES ? (int) (number >>> (8 * place)) : 0);
+        }
+        return this;
+    }
+
+    ScriptOutputBuffer decimal(long number) {
+        return endAt(RespText.putLong(extend(NUMBER_BYTES_MAX), number));
+    }
+
+    /** A number as the commands write it. */
+    ScriptOutputBuffer shortest(double number) {
+        return endAt(DoubleText.put(extend(NUMBER_BYTES_MAX), number));
+    }
+
+    /** A line of the Redis protocol with a type and a number. */
+    ScriptOutputBuffer header(char type, long number) {
+        return put(type).decimal(number).endLine();
+    }
+
+    ScriptOutputBuffer endLine() {
+        RespText.putCrLf(extend(2));
+        return this;
+    }
+
+    private ScriptOutputBuffer endAt(long end) {
+        length = (int) (end - address);
+        return this;
+    }
+}

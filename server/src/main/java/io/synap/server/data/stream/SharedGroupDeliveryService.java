@@ -1,0 +1,255 @@
+package io.synap.server.data.stream;
+
+import io.synap.engine.Shard;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.retry.ErrorTextTruncator;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.protocol.operation.SharedGroupOperation.Target;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.node.ShardAccessor;
+import java.util.List;
+import java.util.function.LongConsumer;
+
+/**
+ * Delivers a room's events to the consumers of a shared group, and acknowledges, returns, extends or claims deliveries.
+ * Confined to its accessor's thread. Outcomes are valid until the next call. Commands fail as those of
+ * {@link SharedGroupService}.
+ *
+ * <p>Sinks receive each delivery as {@link io.synap.engine.stream.GroupEventDelivery}. A missing consumer is created.
+ */
+public final class SharedGroupDeliveryService {
+    /**
+     * How a consumer claims pending events.
+     *
+     * @param idleMillis only events whose last delivery is at least this old
+     * @param deliveredAt the time of delivery to record, in the node's time; -1 for the present time
+     * @param deliveries the number of deliveries to record; -1 to add one
+     * @param force whether to make events pending that are not
+     * @param justIds whether to return only ids, which does not count as a delivery
+     * @param lastMillis with {@code lastNumber} an id up to which the group counts as having read; 0-0 for none
+     */
+    public record Claim(
+            long idleMillis,
+            long deliveredAt,
+            long deliveries,
+            boolean force,
+            boolean justIds,
+            long lastMillis,
+            long lastNumber) {}
+
+    private final ShardAccessor access;
+    private final SharedGroupLimits limits;
+    private final OperationWriter writer = new OperationWriter();
+    private ValueSink settled = ShardAccessor.noSink();
+
+    SharedGroupDeliveryService(ShardAccessor access, SharedGroupLimits limits) {
+        this.access = access;
+        this.limits = limits;
+    }
+
+    /** Tells a listener for each acknowledged event how long ago it was delivered, in milliseconds. */
+    public void onProcessed(LongConsumer listener) {
+        settled = new ValueSink() {
+            @Override
+            public void value(long entry) {}
+
+            @Override
+            public void processed(long millis) {
+                listener.accept(millis);
+            }
+        };
+    }
+
+    /**
+     * Delivers events to a consumer: first returned ones, then unread ones. The outcome's number is how many. Rejected with
+     * LIMIT_REACHED when the group has its maximum of pending events.
+     *
+     * @param count maximum number of events, at least 1
+     * @param noAck whether the events count as acknowledged at once
+     * @param leaseMillis overrides the group's lease; 0 for the group's
+     */
+    public OperationOutcome read(
+            NativeRange room,
+            NativeRange group,
+            NativeRange consumer,
+            int count,
+            boolean noAck,
+            long leaseMillis,
+            ValueSink sink) {
+        SharedGroupService.checkDuration("the lease", leaseMillis);
+        admit(room, group, consumer);
+        begin(OperationType.SHARED_READ, room, group);
+        SharedGroupService.checkName(consumer);
+        writer.putBytes(consumer.address(), consumer.length());
+        SharedGroupOperationCodec.writeRead(
+                writer, bounded(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
+        return access.write(writer.end(), sink);
+    }
+
+    /** Delivers a consumer's pending events after an id again; see Delivery for events that the room has removed. */
+    public OperationOutcome reread(
+            NativeRange room,
+            NativeRange group,
+            NativeRange consumer,
+            long afterMillis,
+            long afterNumber,
+            int count,
+            ValueSink sink) {
+        admit(room, group, consumer);
+        return execute(
+                new SharedGroupOperation.Reread(
+                        Bytes.of(room),
+                        SharedGroupService.name(group),
+                        SharedGroupService.name(consumer),
+                        afterMillis,
+                        afterNumber,
+                        bounded(count),
+                        limits.readBytesMax(),
+                        limits.consumersMax()),
+                sink);
+    }
+
+    /** Moves pending events to a consumer; the outcome's number is how many. */
+    public OperationOutcome claim(
+            NativeRange room,
+            NativeRange group,
+            NativeRange consumer,
+            Claim claim,
+            List<Target.Id> ids,
+            ValueSink sink) {
+        admit(room, group, consumer);
+        return execute(
+                new SharedGroupOperation.Claim(
+                        Bytes.of(room),
+                        SharedGroupService.name(group),
+                        SharedGroupService.name(consumer),
+                        Math.max(0, claim.idleMillis()),
+                        claim.deliveredAt(),
+                        claim.deliveries(),
+                        claim.force(),
+                        claim.justIds(),
+                        claim.lastMillis(),
+                        claim.lastNumber(),
+                        limits.consumersMax(),
+                        ids),
+                sink);
+    }
+
+    /**
+     * Moves events that are pending for at least {@code idleMillis} to a consumer, from an id on. The sink also receives
+     * removed events, and a cursor last when there are more; see Delivery. The outcome's number is how many were moved.
+     */
+    public OperationOutcome autoClaim(
+            NativeRange room,
+            NativeRange group,
+            NativeRange consumer,
+            long idleMillis,
+            StreamIdCodec start,
+            int count,
+            boolean justIds,
+            ValueSink sink) {
+        admit(room, group, consumer);
+        return execute(
+                new SharedGroupOperation.AutoClaim(
+                        Bytes.of(room),
+                        SharedGroupService.name(group),
+                        SharedGroupService.name(consumer),
+                        Math.max(0, idleMillis),
+                        start.millis(),
+                        start.sequence(),
+                        bounded(count),
+                        limits.readBytesMax(),
+                        justIds,
+                        limits.consumersMax()),
+                sink);
+    }
+
+    /** Starts an acknowledgement: name the events, then call {@link #settle}. */
+    public SharedGroupDeliveryService beginAck(NativeRange room, NativeRange group) {
+        begin(OperationType.SHARED_ACK, room, group);
+        return this;
+    }
+
+    /** Starts to return events to the group: name them, then call {@link #settle}. {@link Retry.Never} rejects them. */
+    public SharedGroupDeliveryService beginNack(NativeRange room, NativeRange group, Retry retry, NativeRange error) {
+        if (retry instanceof Retry.After after) {
+            SharedGroupService.checkDuration("the delay", after.delayMillis());
+        }
+        begin(OperationType.SHARED_NACK, room, group);
+        SharedGroupOperationCodec.writeRetry(writer, retry);
+        writer.putBytes(error.address(), ErrorTextTruncator.keptBytes(error.address(), error.length()));
+        return this;
+    }
+
+    /**
+     * Starts to extend leases: name the events, then call {@link #settle}.
+     *
+     * @param leaseMillis the lease from the present time on; 0 for the group's
+     */
+    public SharedGroupDeliveryService beginExtend(NativeRange room, NativeRange group, long leaseMillis) {
+        SharedGroupService.checkDuration("the lease", leaseMillis);
+        begin(OperationType.SHARED_EXTEND, room, group);
+        writer.putLong(leaseMillis);
+        return this;
+    }
+
+    /** Names a pending event by its id, whichever consumer has it. */
+    public void id(long millis, long number) {
+        SharedGroupOperationCodec.writeTarget(writer, SharedGroupOperationCodec.TARGET_ID, millis, number);
+    }
+
+    /** Names a pending event by its offset and the number of its delivery; 0 for any delivery. */
+    public void delivery(long offset, long number) {
+        SharedGroupOperationCodec.writeTarget(writer, SharedGroupOperationCodec.TARGET_DELIVERY, offset, number);
+    }
+
+    /**
+     * Applies the command that was started to all events that were named. The outcome's number is how many succeeded. Its
+     * items contain the errors, EVENT_NOT_FOUND or LEASE_LOST; for an extension, an item's number is when the lease ends.
+     */
+    public OperationOutcome settle() {
+        return access.write(writer.end(), settled);
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the consumer is missing and the heap has no capacity for it */
+    void admit(NativeRange room, NativeRange group, NativeRange consumer) {
+        if (!HeapLimit.isReached()) {
+            return;
+        }
+        Shard shard = access.open(room.address(), room.length());
+        try {
+            StreamRoom found = shard.streams().find(room.address(), room.length());
+            SharedConsumerGroup its = SharedGroupService.find(found == null ? null : found.groups(), group);
+            if (its != null
+                    && its.consumerCount() >= HeapLimit.CONSUMERS_MIN
+                    && its.consumer(consumer.address(), consumer.length()) == null) {
+                throw HeapLimit.refusal();
+            }
+        } finally {
+            access.close();
+        }
+    }
+
+    private void begin(byte type, NativeRange room, NativeRange group) {
+        SharedGroupService.checkName(group);
+        writer.begin(type, room.address(), room.length()).putBytes(group.address(), group.length());
+    }
+
+    private int bounded(int count) {
+        return Math.max(1, Math.min(count, limits.countMax()));
+    }
+
+    private OperationOutcome execute(SharedGroupOperation operation, ValueSink sink) {
+        return access.write(SharedGroupOperationCodec.write(operation, writer), sink);
+    }
+}

@@ -1,0 +1,215 @@
+package io.synap.server.data.stream;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.Config;
+import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.node.ShardAccessor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates, changes, deletes and shows shared consumer groups and their consumers. Confined to its accessor's thread.
+ * Outcomes are valid until the next call.
+ *
+ * <p>Every command may be rejected with ROOM_NOT_FOUND and GROUP_NOT_FOUND. A command that throws {@link SynapException} has
+ * changed nothing.
+ */
+public final class SharedGroupService {
+    /** Maximum length of a group's or a consumer's name. */
+    public static final int NAME_BYTES_MAX = 1024;
+
+    /** Pending events that one operation removes, which bounds how long it holds the lock. */
+    private static final int ITEMS_PER_OPERATION = 1_000;
+
+    private final ShardAccessor access;
+    private final SharedGroupLimits limits;
+    private final SharedGroupDeliveryService deliveries;
+    private final StreamDeadLetterService deadLetters;
+    private final OperationWriter writer = new OperationWriter();
+
+    public SharedGroupService(ShardAccessor access, SharedGroupLimits limits) {
+        this.access = access;
+        this.limits = limits;
+        this.deliveries = new SharedGroupDeliveryService(access, limits);
+        this.deadLetters = new StreamDeadLetterService(access);
+    }
+
+    public ShardAccessor access() {
+        return access;
+    }
+
+    public SharedGroupLimits limits() {
+        return limits;
+    }
+
+    public SharedGroupDeliveryService deliveries() {
+        return deliveries;
+    }
+
+    public StreamDeadLetterService deadLetters() {
+        return deadLetters;
+    }
+
+    /** The configuration of a group that Redis commands create: no leases, retries or dead letters. */
+    public Config plain() {
+        return Config.plain(limits.pendingMax());
+    }
+
+    /**
+     * Creates a group; rejected with GROUP_EXISTS, OFFSET_OUT_OF_RANGE.
+     *
+     * @param entriesRead how many of the room's events count as read; -1 for unknown
+     * @param createRoom whether to create a missing room
+     * @throws SynapException LIMIT_REACHED when the maximum number of groups exists
+     */
+    public OperationOutcome create(
+            NativeRange room, NativeRange group, Config config, Start start, long entriesRead, boolean createRoom) {
+        check(config);
+        if (createRoom) {
+            StreamLimits.checkName(room.length());
+        }
+        if (HeapLimit.isReached() && !exists(room, group)) {
+            throw HeapLimit.refusal();
+        }
+        if (access.sharedGroupCount() >= limits.groupsMax() && !exists(room, group)) {
+            throw LimitHitCounter.GROUPS.refuses(new SynapException(
+                    ErrorCode.LIMIT_REACHED, "there are " + limits.groupsMax() + " groups (limits.groups_max)"));
+        }
+        return execute(new SharedGroupOperation.Create(
+                Bytes.of(room), name(group), config, start, entriesRead, createRoom, limits.groupsMax()));
+    }
+
+    private boolean exists(NativeRange room, NativeRange group) {
+        try {
+            StreamRoom found = access.openRoom(room.address(), room.length());
+            return find(found == null ? null : found.groups(), group) != null;
+        } finally {
+            access.close();
+        }
+    }
+
+    static @Nullable SharedConsumerGroup find(@Nullable RoomGroups groups, NativeRange group) {
+        return groups == null ? null : groups.find(group.address(), group.length());
+    }
+
+    private void check(Config config) {
+        checkDuration("the lease", config.leaseMillis());
+        checkDuration("the minimum backoff", config.backoffMinMillis());
+        checkDuration("the maximum backoff", config.backoffMaxMillis());
+        StreamLimits.checkNotNegative("the maximum of deliveries", (long) config.deliveriesMax());
+        StreamLimits.checkNotNegative("the maximum of dead letters", (long) config.deadLettersMax());
+        StreamLimits.checkRange("the maximum of pending events", config.pendingMax(), 1, limits.pendingMax());
+    }
+
+    static void checkDuration(String argument, long millis) {
+        if (millis < 0 || millis > Config.MILLIS_MAX) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    argument + " must be from 0 to " + Config.MILLIS_MAX + " ms, not " + millis);
+        }
+    }
+
+    /** Sets the position from which a group continues to read; rejected with OFFSET_OUT_OF_RANGE. */
+    public OperationOutcome setPosition(NativeRange room, NativeRange group, Start start, long entriesRead) {
+        return execute(new SharedGroupOperation.SetPosition(Bytes.of(room), name(group), start, entriesRead));
+    }
+
+    public OperationOutcome delete(NativeRange room, NativeRange group) {
+        return execute(new SharedGroupOperation.Delete(Bytes.of(room), name(group)));
+    }
+
+    public OperationOutcome configure(NativeRange room, NativeRange group, Config config) {
+        check(config);
+        return execute(new SharedGroupOperation.Configure(Bytes.of(room), name(group), config));
+    }
+
+    /** The outcome's number is 1, or 0 when the consumer existed; rejected with LIMIT_REACHED. */
+    public OperationOutcome createConsumer(NativeRange room, NativeRange group, NativeRange consumer) {
+        deliveries.admit(room, group, consumer);
+        return execute(new SharedGroupOperation.CreateConsumer(
+                Bytes.of(room), name(group), name(consumer), limits.consumersMax()));
+    }
+
+    /**
+     * Deletes a consumer. The outcome's number is how many events were pending for it; rejected with CONSUMER_NOT_FOUND.
+     *
+     * @param releases whether its pending events become available to other consumers; otherwise they count as acknowledged
+     */
+    public OperationOutcome deleteConsumer(
+            NativeRange room, NativeRange group, NativeRange consumer, boolean releases) {
+        var operation = new SharedGroupOperation.DeleteConsumer(
+                Bytes.of(room), name(group), name(consumer), releases, ITEMS_PER_OPERATION);
+        long removed = 0;
+        while (true) {
+            OperationOutcome outcome = execute(operation);
+            removed += outcome.number();
+            if (outcome.rejection() != null || outcome.itemNumber(0) == 0) {
+                outcome.number(removed);
+                return outcome;
+            }
+        }
+    }
+
+    /**
+     * Reads a group's state while its shard is locked, so the reader must be fast; see {@link SharedConsumerGroup} for reading in slices.
+     *
+     * @throws SynapException ROOM_NOT_FOUND, GROUP_NOT_FOUND
+     */
+    public <T extends @Nullable Object> T inspect(
+            NativeRange room, NativeRange group, Function<SharedConsumerGroup, T> reader) {
+        return inspectAll(room, groups -> {
+            SharedConsumerGroup found = find(groups, group);
+            if (found == null) {
+                throw new SynapException(ErrorCode.GROUP_NOT_FOUND);
+            }
+            return reader.apply(found);
+        });
+    }
+
+    /**
+     * Reads the state of a room's groups while its shard is locked. The reader gets null when the room never had a group.
+     *
+     * @throws SynapException ROOM_NOT_FOUND
+     */
+    public <T extends @Nullable Object> T inspectAll(NativeRange room, Function<@Nullable RoomGroups, T> reader) {
+        StreamRoom found = access.openRoom(room.address(), room.length());
+        try {
+            if (found == null) {
+                throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
+            }
+            return reader.apply(found.groups());
+        } finally {
+            access.close();
+        }
+    }
+
+    /** The name of a group or consumer. */
+    static Bytes name(NativeRange name) {
+        checkName(name);
+        return Bytes.of(name);
+    }
+
+    static void checkName(NativeRange name) {
+        if (name.length() > NAME_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "the name of a group or consumer has at most " + NAME_BYTES_MAX + " bytes");
+        }
+    }
+
+    private OperationOutcome execute(SharedGroupOperation operation) {
+        return access.write(SharedGroupOperationCodec.write(operation, writer), ShardAccessor.noSink());
+    }
+}

@@ -1,0 +1,75 @@
+package io.synap.server.data.stream;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
+import io.synap.protocol.operation.SharedGroupOperation.Selection;
+import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.server.core.node.ShardAccessor;
+
+/**
+ * Redrives and purges the dead letters of a shared group. Confined to its accessor's thread. Outcomes are valid until
+ * the next call. Commands fail as those of {@link SharedGroupService}.
+ */
+public final class StreamDeadLetterService {
+    /** Dead letters that one operation removes, which bounds how long it holds the lock. */
+    private static final int ITEMS_PER_OPERATION = 1_000;
+
+    private final ShardAccessor access;
+    private final OperationWriter writer = new OperationWriter();
+
+    StreamDeadLetterService(ShardAccessor access) {
+        this.access = access;
+    }
+
+    /**
+     * Makes dead letters available again: those named by offset at once, all matching ones in the background. For offsets,
+     * the outcome's items contain EVENT_NOT_FOUND for missing ones. A redrive in the background is rejected with
+     * LIMIT_REACHED while another one is active.
+     *
+     * @param itemsMax maximum number of dead letters; 0 for all
+     * @param perSecond maximum rate; 0 for no maximum
+     */
+    public OperationOutcome redrive(
+            NativeRange room, NativeRange group, Selection selection, long itemsMax, int perSecond) {
+        StreamLimits.checkNotNegative("the limit", itemsMax);
+        StreamLimits.checkNotNegative("the rate per second", (long) perSecond);
+        return execute(new SharedGroupOperation.Redrive(
+                Bytes.of(room), SharedGroupService.name(group), selection, itemsMax, perSecond));
+    }
+
+    /** Cancels the redrive in the background, or resumes it after its circuit opened. */
+    public OperationOutcome control(NativeRange room, NativeRange group, RedriveAction action) {
+        return execute(new SharedGroupOperation.ControlRedrive(Bytes.of(room), SharedGroupService.name(group), action));
+    }
+
+    /** Removes dead letters; the outcome's number is how many. For offsets, its items contain EVENT_NOT_FOUND. */
+    public OperationOutcome purge(NativeRange room, NativeRange group, Selection selection) {
+        if (selection instanceof Selection.Offsets) {
+            return purge(room, group, selection, 0, 0);
+        }
+        long purged = 0;
+        long from = 0;
+        while (true) {
+            OperationOutcome outcome = purge(room, group, selection, from, ITEMS_PER_OPERATION);
+            purged += outcome.number();
+            if (outcome.rejection() != null || outcome.itemNumber(0) < 0) {
+                outcome.number(purged);
+                return outcome;
+            }
+            from = outcome.itemNumber(0);
+        }
+    }
+
+    private OperationOutcome purge(NativeRange room, NativeRange group, Selection selection, long from, int itemsMax) {
+        return execute(new SharedGroupOperation.Purge(
+                Bytes.of(room), SharedGroupService.name(group), selection, from, itemsMax));
+    }
+
+    private OperationOutcome execute(SharedGroupOperation operation) {
+        return access.write(SharedGroupOperationCodec.write(operation, writer), ShardAccessor.noSink());
+    }
+}

@@ -1,0 +1,72 @@
+package io.synap.server.data.stream;
+
+import io.synap.engine.StorageEngine;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.LimitHitCounter;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits of rooms.
+ *
+ * @param eventBytesMax size of an event's fields
+ * @param roomsMax rooms of the node
+ * @param groupsMax shared groups of the node
+ */
+public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
+    /** Size of events after which one command of a group delivers no more. */
+    private static final long READ_BYTES_MAX = 1024 * 1024;
+
+    /** Maximum length of a room's name, which is kept on the heap. */
+    public static final int ROOM_NAME_BYTES_MAX = 512;
+
+    public static final StreamLimits DEFAULTS = new StreamLimits(1024 * 1024, 100_000, 10_000);
+
+    /** @throws SynapException INVALID_ARGUMENT when the name of a room to create is too long */
+    public static void checkName(int length) {
+        if (length > ROOM_NAME_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT, "a room's name has at most " + ROOM_NAME_BYTES_MAX + " bytes");
+        }
+    }
+
+    public SharedGroupLimits groups() {
+        SharedGroupLimits usual = SharedGroupLimits.DEFAULT;
+        return new SharedGroupLimits(
+                groupsMax, usual.consumersMax(), usual.pendingMax(), usual.countMax(), READ_BYTES_MAX);
+    }
+
+    /**
+     * Checks that one more room can be created; concurrent commands may exceed the limit slightly.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
+    public void ensureRoom(StorageEngine engine) {
+        HeapLimit.check();
+        long rooms = 0;
+        for (int i = 0; i < HashSlots.SHARDS; i++) {
+            rooms += engine.shard(i).streams().roomCount();
+        }
+        if (rooms >= roomsMax) {
+            throw LimitHitCounter.ROOMS.refuses(
+                    new SynapException(ErrorCode.LIMIT_REACHED, "there are " + rooms + " rooms (limits.rooms_max)"));
+        }
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT, which names the argument and its range */
+    static void checkRange(String argument, long value, long min, long max) {
+        if (value < min || value > max) {
+            String range = max == Long.MAX_VALUE ? "at least " + min : "from " + min + " to " + max;
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, argument + " must be " + range + ", not " + value);
+        }
+    }
+
+    /** As {@link #checkRange}; null is an absent argument. */
+    static void checkNotNegative(String argument, @Nullable Long value) {
+        if (value != null) {
+            checkRange(argument, value, 0, Long.MAX_VALUE);
+        }
+    }
+}

@@ -1,0 +1,293 @@
+package io.synap.server.data.stream;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.StreamCodec;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.server.core.node.ShardAccessor;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stream service: operations on rooms. Confined to its accessor's thread. Outcomes are valid until the next call. A
+ * command that throws {@link SynapException} has changed nothing.
+ */
+public final class StreamService {
+    /** Maximum number of events that one command appends, and of ids that it removes. */
+    public static final int BATCH_MAX = 65_535;
+
+    private final ShardAccessor access;
+    private final int eventBytesMax;
+    private final OperationWriter writer = new OperationWriter();
+    private LongConsumer appended = operation -> {};
+    private boolean ofServer;
+
+    // The append that is being encoded.
+    private boolean trims;
+    private long eventsMark;
+    private int events;
+    private long fieldsMark;
+    private int fields;
+
+    /** @param eventBytesMax maximum size of an event's fields */
+    public StreamService(ShardAccessor access, int eventBytesMax) {
+        this.access = access;
+        this.eventBytesMax = eventBytesMax;
+    }
+
+    /** Sets a listener that receives each applied append in encoded form, valid during the call. */
+    public StreamService onAppended(LongConsumer listener) {
+        appended = listener;
+        return this;
+    }
+
+    /** Allows writes to the room that only the server writes to. */
+    public StreamService ofServer() {
+        ofServer = true;
+        return this;
+    }
+
+    private void ensureWritable(NativeRange room) {
+        ensureWritable(room.address(), room.length());
+    }
+
+    private void ensureWritable(long room, int length) {
+        if (!ofServer) {
+            access.ensureWritable(room, length);
+        }
+    }
+
+    public ShardAccessor access() {
+        return access;
+    }
+
+    /**
+     * Creates a room or changes its settings. The outcome's number is 1 when the room was created, else 0; rejected with
+     * ROOM_EXISTS or ROOM_NOT_FOUND according to the mode. A room that is created gets the defaults of its namespace for the
+     * settings that are not given.
+     */
+    public OperationOutcome configure(NativeRange room, Mode mode, Settings settings) {
+        ensureWritable(room);
+        if (mode != Mode.UPDATE) {
+            StreamLimits.checkName(room.length());
+        }
+        StreamLimits.checkNotNegative("the maximum of events", settings.eventsMax());
+        StreamLimits.checkNotNegative("the maximum of bytes", settings.bytesMax());
+        StreamLimits.checkNotNegative("the maximum age", settings.ageMillisMax());
+        Bytes name = Bytes.of(room);
+        Settings defaults = mode == Mode.UPDATE ? null : access.defaultsOf(room);
+        if (defaults == null) {
+            return execute(new StreamOperation.Configure(name, mode, settings));
+        }
+        Settings ofNew = new Settings(
+                either(settings.eventsMax(), defaults.eventsMax()),
+                either(settings.bytesMax(), defaults.bytesMax()),
+                either(settings.ageMillisMax(), defaults.ageMillisMax()),
+                settings.compacted());
+        // No other client creates or deletes the room between the two operations.
+        access.begin(1L << HashSlots.shardOf(room.address(), room.length()));
+        try {
+            OperationOutcome created = execute(new StreamOperation.Configure(name, Mode.CREATE, ofNew));
+            return mode == Mode.EITHER && created.rejection() == ErrorCode.ROOM_EXISTS
+                    ? execute(new StreamOperation.Configure(name, Mode.UPDATE, settings))
+                    : created;
+        } finally {
+            access.commit();
+        }
+    }
+
+    private static @Nullable Long either(@Nullable Long given, @Nullable Long otherwise) {
+        return given == null ? otherwise : given;
+    }
+
+    /** Deletes a room with its events; rejected with ROOM_NOT_FOUND. */
+    public OperationOutcome delete(NativeRange room) {
+        ensureWritable(room);
+        return execute(new StreamOperation.Delete(Bytes.of(room)));
+    }
+
+    /** As {@link #beginAppend(long, int, boolean)}. */
+    public StreamService beginAppend(NativeRange room, boolean create) {
+        return beginAppend(room.address(), room.length(), create);
+    }
+
+    /** Starts to encode an append; add events, then call {@link #append}. With {@code create}, a missing room is created. */
+    public StreamService beginAppend(long room, int roomLength, boolean create) {
+        ensureWritable(room, roomLength);
+        if (create) {
+            StreamLimits.checkName(roomLength);
+        }
+        writer.begin(OperationType.ROOM_APPEND, room, roomLength).putByte(create ? 1 : 0);
+        trims = false;
+        events = 0;
+        return this;
+    }
+
+    /** Lets the append trim the room as {@link #trim} does; to be called before the first event is added. */
+    public StreamService trimming(Trim trim) {
+        StreamCodec.writeTrim(checked(trim), writer);
+        trims = true;
+        return this;
+    }
+
+    /** Adds an event whose id the room generates from the wall clock, because clients compare ids with times. */
+    public StreamService beginEvent() {
+        long now = access.now();
+        long wall = access.toWall(now);
+        return beginEvent(wall == now ? EventId.Kind.AUTOMATIC : EventId.Kind.CLOCK, wall, 0);
+    }
+
+    /** Adds an event with an id of two unsigned numbers; PARTIAL has no second one. */
+    public StreamService beginEvent(EventId.Kind kind, long millis, long number) {
+        if (events == 0) {
+            if (!trims) {
+                writer.putByte(Trim.By.NOTHING.code());
+            }
+            eventsMark = writer.mark();
+            writer.putInt(0);
+        } else {
+            endEvent();
+        }
+        StreamLimits.checkRange("the number of events", ++events, 1, BATCH_MAX);
+        writer.putByte(kind.code());
+        if (kind != EventId.Kind.AUTOMATIC) {
+            writer.putLong(millis);
+        }
+        if (kind == EventId.Kind.EXPLICIT) {
+            writer.putLong(number);
+        }
+        fieldsMark = writer.mark();
+        writer.putInt(0).putInt(0);
+        fields = 0;
+        return this;
+    }
+
+    /** Adds a field to the last event. */
+    public StreamService field(NativeRange name, NativeRange value) {
+        return field(name.address(), name.length(), value.address(), value.length());
+    }
+
+    /** Adds a field to the last event. */
+    public StreamService field(long name, int nameLength, long value, int valueLength) {
+        return field(EventFields.codeOf(name, nameLength), name, nameLength, value, valueLength);
+    }
+
+    /** Adds a field with a predefined name to the last event, see {@link EventFields}. */
+    public StreamService field(int code, NativeRange value) {
+        return field(code, 0, 0, value.address(), value.length());
+    }
+
+    private StreamService field(int code, long name, int nameLength, long value, int valueLength) {
+        long bytes = writer.mark() - fieldsMark + nameLength + (long) valueLength;
+        if (bytes > eventBytesMax + 8L) {
+            throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
+        }
+        writer.putFieldHead(code, name, code == 0 ? nameLength : 0, valueLength).putRaw(value, valueLength);
+        fields++;
+        return this;
+    }
+
+    private void endEvent() {
+        writer.patchInt(fieldsMark, fields);
+        writer.patchInt(fieldsMark + 4, (int) (writer.mark() - fieldsMark - 8));
+    }
+
+    /** The size of the append so far, for {@link ShardAccessor#hasLogSpace}. */
+    public long encodedBytes() {
+        return writer.bodyBytes();
+    }
+
+    /**
+     * Appends all added events or none. The outcome has each event's offset, and as its number how many events were trimmed;
+     * the sink receives each appended {@link io.synap.engine.stream.StoredStreamEvent}.
+     *
+     * <p>Rejected with ROOM_NOT_FOUND, EVENT_ID_ZERO, EVENT_ID_TOO_SMALL or EVENT_IDS_EXHAUSTED.
+     */
+    public OperationOutcome append(ValueSink sink) {
+        long operation = endAppend();
+        OperationOutcome outcome = access.write(operation, sink);
+        if (outcome.applied()) {
+            appended.accept(operation);
+        }
+        return outcome;
+    }
+
+    /** Returns the encoded append without executing it. It is valid until the next command. */
+    public long endAppend() {
+        if (events == 0) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there are no events");
+        }
+        endEvent();
+        writer.patchInt(eventsMark, events);
+        return writer.end();
+    }
+
+    /** Removes a room's oldest events; the outcome's number is how many. Rejected with ROOM_NOT_FOUND. */
+    public OperationOutcome trim(NativeRange room, Trim trim) {
+        ensureWritable(room);
+        return execute(new StreamOperation.TrimRoom(Bytes.of(room), checked(trim)));
+    }
+
+    private Trim checked(Trim trim) {
+        if (trim.by() == Trim.By.NOTHING) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a trim needs a threshold");
+        }
+        StreamLimits.checkRange("the limit of a trim", trim.limit(), 0, Long.MAX_VALUE);
+        return trim.by() == Trim.By.TIME
+                ? new Trim(Trim.By.TIME, trim.approximate(), access.ofWall(trim.bound()), trim.number(), trim.limit())
+                : trim;
+    }
+
+    /**
+     * Removes single events. The outcome has each event's offset or EVENT_NOT_FOUND, and as its number how many events were
+     * removed. Rejected with ROOM_NOT_FOUND.
+     *
+     * @param ids from 1 to {@link #BATCH_MAX} explicit ids
+     */
+    public OperationOutcome remove(NativeRange room, List<EventId> ids) {
+        StreamLimits.checkRange("the number of ids", ids.size(), 1, BATCH_MAX);
+        ensureWritable(room);
+        return execute(new StreamOperation.Remove(Bytes.of(room), ids));
+    }
+
+    /**
+     * Sets a room's last id. Rejected with ROOM_NOT_FOUND, LAST_ID_TOO_SMALL, LAST_ID_BELOW_DELETED or
+     * ENTRIES_ADDED_TOO_SMALL.
+     *
+     * @param entriesAdded how many events were ever added; -1 for no change
+     * @param removed the greatest id of a removed event; 0-0 for no change
+     */
+    public OperationOutcome setId(NativeRange room, StreamIdCodec last, long entriesAdded, StreamIdCodec removed) {
+        ensureWritable(room);
+        return execute(new StreamOperation.SetId(
+                Bytes.of(room), last.millis(), last.sequence(), entriesAdded, removed.millis(), removed.sequence()));
+    }
+
+    private OperationOutcome execute(StreamOperation operation) {
+        return access.write(StreamCodec.write(operation, writer), ShardAccessor.noSink());
+    }
+
+    /** Locks a room's shard and returns the room, or null when it is missing. The caller must call {@link #close}. */
+    public @Nullable StreamRoom open(NativeRange room) {
+        return access.openRoom(room.address(), room.length());
+    }
+
+    /** Unlocks what {@link #open} locked. */
+    public void close() {
+        access.close();
+    }
+}

@@ -1,0 +1,394 @@
+package io.synap.server.data.topic;
+
+import io.synap.engine.Shard;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.topic.ExclusiveGroupState;
+import io.synap.engine.topic.TopicState;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.TopicPartitioner;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.operation.TopicOperation;
+import io.synap.protocol.operation.TopicOperation.PartitionOffset;
+import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.node.OperationBatch;
+import io.synap.server.core.node.ShardAccessor;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The topic service for all transports. Confined to its accessor's thread.
+ *
+ * <p>A command that throws {@link SynapException} has changed nothing. The caller first checks that the log has
+ * capacity, see {@link #bytesMax}.
+ */
+public final class TopicService {
+    /** Maximum size of an operation without its names. */
+    private static final int OPERATION_BYTES_MAX = 128;
+
+    private static final int OFFSET_BYTES = 12;
+    private static final int DELETE_ATTEMPTS_MAX = 8;
+
+    private final ShardAccessor access;
+    private final TopicLimits limits;
+    private final TopicShardLookup shards;
+    private final ExclusiveGroupService groups;
+    private final OperationBatch batch = new OperationBatch();
+    private final List<Bytes> published = new ArrayList<>();
+    private LongConsumer appended = operation -> {};
+
+    public TopicService(ShardAccessor access, TopicLimits limits) {
+        this.access = access;
+        this.limits = limits;
+        this.shards = new TopicShardLookup(access);
+        this.groups = new ExclusiveGroupService(access, limits, shards);
+    }
+
+    /** Sets a listener that receives each applied append in encoded form, valid during the call. */
+    public TopicService onAppended(LongConsumer listener) {
+        appended = listener;
+        return this;
+    }
+
+    public ShardAccessor access() {
+        return access;
+    }
+
+    public TopicLimits limits() {
+        return limits;
+    }
+
+    public ExclusiveGroupService groups() {
+        return groups;
+    }
+
+    /** Maximum size in the log of a command with this number of offsets or rooms. */
+    public static long bytesMax(int count) {
+        return 4L * OPERATION_BYTES_MAX
+                + 3L * TopicLimits.NAME_BYTES_MAX
+                + (long) count * (OPERATION_BYTES_MAX + TopicLimits.NAME_BYTES_MAX + OFFSET_BYTES);
+    }
+
+    /**
+     * Creates a topic and the rooms of its partitions atomically.
+     *
+     * @throws SynapException TOPIC_EXISTS; ROOM_EXISTS when a partition's room exists; LIMIT_REACHED,
+     *     INVALID_ARGUMENT, OUT_OF_MEMORY
+     */
+    public void createTopic(Bytes topic, int partitions, Settings settings) {
+        TopicShardLookup.checkName(topic, "a topic's name");
+        if (partitions < 1 || partitions > limits.partitionsMax()) {
+            throw TopicShardLookup.invalid(
+                    "a topic has 1 to " + limits.partitionsMax() + " partitions (limits.partitions_max)");
+        }
+        if (shards.topic(topic) == null) {
+            HeapLimit.check();
+        }
+        if (shards.count(shard -> shard.streams().roomCount()) + partitions > limits.roomsMax()) {
+            throw LimitHitCounter.ROOMS.refuses(new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "there would be more than " + limits.roomsMax() + " rooms (limits.rooms_max)"));
+        }
+        access.ensureServing();
+        batch.clear();
+        batch.add(new TopicOperation.CreateTopic(topic, partitions));
+        long locked = shards.shardOf(topic);
+        for (int partition = 0; partition < partitions; partition++) {
+            Bytes room = room(topic, partition);
+            batch.add(new StreamOperation.Configure(room, Mode.CREATE, settings));
+            locked |= shards.shardOf(room);
+        }
+        access.ensureServed(locked);
+        access.admit(batch);
+        access.lock(locked);
+        try {
+            if (shards.lockedTopic(topic) != null) {
+                throw new SynapException(ErrorCode.TOPIC_EXISTS);
+            }
+            for (int partition = 0; partition < partitions; partition++) {
+                Bytes room = room(topic, partition);
+                if (shards.lockedRoom(room) != null) {
+                    throw new SynapException(ErrorCode.ROOM_EXISTS, "the room '" + room + "' exists");
+                }
+            }
+            access.applyLocked(batch);
+        } finally {
+            access.unlock(locked);
+        }
+    }
+
+    /**
+     * Deletes a topic, its partitions with their events, and the groups that read it atomically.
+     *
+     * @throws SynapException TOPIC_NOT_FOUND
+     */
+    public void deleteTopic(Bytes topic) {
+        if (!delete(Source.TOPIC, topic)) {
+            throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
+        }
+    }
+
+    /**
+     * Deletes a room with its events and the exclusive groups that read it atomically. If it is a partition of a topic, the
+     * committed offsets of the topic's groups are reset, so that they read a later room of this name from its first event.
+     *
+     * @return false when the room does not exist
+     * @throws SynapException NO_PERMISSION if only the server writes to the room
+     */
+    public boolean deleteRoom(Bytes room) {
+        access.ensureWritable(room);
+        return delete(Source.ROOM, room);
+    }
+
+    /**
+     * A group is in the shard of its name, not in that of its source. So this first finds the groups shard by shard, then
+     * locks all shards and checks that the groups are the same.
+     */
+    private boolean delete(Source kind, Bytes source) {
+        access.ensureServing();
+        access.ensureServed(shards.shardOf(source));
+        for (int attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt++) {
+            Set<Bytes> rooms = kind == Source.ROOM ? Set.of(source) : rooms(topic(source));
+            List<Bytes> groups = readers(kind, source, rooms);
+            batch.clear();
+            if (kind == Source.TOPIC) {
+                batch.add(new TopicOperation.DeleteTopic(source));
+            }
+            // A partition's room may have been deleted before; then this operation has no effect.
+            rooms.forEach(room -> batch.add(new StreamOperation.Delete(room)));
+            groups.forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
+            switch (deleteLocked(kind, source, rooms, groups)) {
+                case DONE -> {
+                    return true;
+                }
+                case ABSENT -> {
+                    return false;
+                }
+                case CHANGED -> {}
+            }
+        }
+        throw new SynapException(ErrorCode.OVERLOADED, "the groups that read this change too often; retry later");
+    }
+
+    private enum Deletion {
+        DONE,
+        ABSENT,
+        /** The groups or partitions have changed. */
+        CHANGED
+    }
+
+    private Deletion deleteLocked(Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> groups) {
+        long locked = access.lockServed();
+        try {
+            if (kind == Source.ROOM && shards.lockedRoom(source) == null) {
+                return Deletion.ABSENT;
+            }
+            if (kind == Source.TOPIC) {
+                TopicState topic = shards.lockedTopic(source);
+                if (topic == null) {
+                    return Deletion.ABSENT;
+                }
+                if (topic.partitions() != rooms.size()) {
+                    return Deletion.CHANGED;
+                }
+            }
+            List<Bytes> present = new ArrayList<>();
+            for (long rest = locked; rest != 0; rest &= rest - 1) {
+                addReaders(access.shard(Long.numberOfTrailingZeros(rest)), kind, source, rooms, present);
+            }
+            if (!present.equals(groups)) {
+                return Deletion.CHANGED;
+            }
+            if (kind == Source.ROOM) {
+                addResets(source, locked);
+            }
+            access.applyLocked(batch);
+            return Deletion.DONE;
+        } finally {
+            access.unlock(locked);
+        }
+    }
+
+    /** Adds operations that reset what a topic's groups committed for this partition in the locked shards. */
+    private void addResets(Bytes room, long locked) {
+        int partition = TopicPartitioner.partitionOfRoom(room.toArray());
+        if (partition < 0) {
+            return;
+        }
+        Set<Bytes> topic = Set.of(Bytes.of(TopicPartitioner.topicOfRoom(room.toArray())));
+        for (long rest = locked; rest != 0; rest &= rest - 1) {
+            for (Bytes name :
+                    access.shard(Long.numberOfTrailingZeros(rest)).topics().groupsOf(Source.TOPIC, topic)) {
+                ExclusiveGroupState group = shards.lockedGroup(name);
+                if (group != null
+                        && partition < group.partitions()
+                        && group.committed().get(partition) > 0) {
+                    batch.add(new TopicOperation.ResetOffsets(name, List.of(new PartitionOffset(partition, 0))));
+                }
+            }
+        }
+    }
+
+    private static Set<Bytes> rooms(TopicState topic) {
+        Set<Bytes> rooms = new LinkedHashSet<>();
+        for (int partition = 0; partition < topic.partitions(); partition++) {
+            rooms.add(room(topic.name(), partition));
+        }
+        return rooms;
+    }
+
+    /** The groups that read the topic or any of the rooms. */
+    private List<Bytes> readers(Source kind, Bytes source, Set<Bytes> rooms) {
+        List<Bytes> groups = new ArrayList<>();
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            Shard shard = access.openAt(index);
+            try {
+                addReaders(shard, kind, source, rooms, groups);
+            } finally {
+                access.close();
+            }
+        }
+        return groups;
+    }
+
+    private static void addReaders(Shard shard, Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> target) {
+        if (kind == Source.TOPIC) {
+            target.addAll(shard.topics().groupsOf(Source.TOPIC, Set.of(source)));
+        }
+        target.addAll(shard.topics().groupsOf(Source.ROOM, rooms));
+    }
+
+    /** How many exclusive groups read a room or the topic of which it is a partition; for {@link #bytesMax}. */
+    public int roomReaderCount(Bytes room) {
+        int readers = readers(Source.ROOM, room, Set.of(room)).size();
+        return TopicPartitioner.partitionOfRoom(room.toArray()) < 0
+                ? readers
+                : readers
+                        + readers(Source.TOPIC, Bytes.of(TopicPartitioner.topicOfRoom(room.toArray())), Set.of())
+                                .size();
+    }
+
+    /** How many rooms and groups the deletion of a topic includes; for {@link #bytesMax}. */
+    public int readerCount(Bytes topic) {
+        TopicState state = topic(topic);
+        Set<Bytes> rooms = rooms(state);
+        return rooms.size() + readers(Source.TOPIC, topic, rooms).size();
+    }
+
+    public @Nullable TopicState findTopicByName(Bytes topic) {
+        return shards.topic(topic);
+    }
+
+    /** @throws SynapException TOPIC_NOT_FOUND */
+    public TopicState topic(Bytes topic) {
+        TopicState state = findTopicByName(topic);
+        if (state == null) {
+            throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
+        }
+        return state;
+    }
+
+    /** The next names of topics after a name, or the first ones for null, in unsigned byte order. */
+    public List<Bytes> topicNames(@Nullable Bytes after, int most) {
+        return topicNames(after, most, name -> true);
+    }
+
+    /** As {@link #topicNames(Bytes, int)}, of those whose name is accepted. */
+    public List<Bytes> topicNames(@Nullable Bytes after, int most, Predicate<byte[]> accepted) {
+        byte[] last = after == null ? null : after.toArray();
+        return shards.names(shard -> shard.topics().topicNames(last, most, accepted), most);
+    }
+
+    /**
+     * A partition of a topic.
+     *
+     * @throws SynapException TOPIC_NOT_FOUND; PARTITION_NOT_FOUND also when its room was deleted as such
+     */
+    public PartitionState partition(Bytes topic, int partition) {
+        return partition(topic(topic), partition);
+    }
+
+    /** @throws SynapException PARTITION_NOT_FOUND, also when the partition's room was deleted */
+    public PartitionState partition(TopicState topic, int partition) {
+        if (partition < 0 || partition >= topic.partitions()) {
+            throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
+        }
+        return shards.partition(room(topic.name(), partition));
+    }
+
+    /** Starts a batch of appends for {@link #publish}. */
+    public void beginPublish() {
+        batch.clear();
+        published.clear();
+    }
+
+    /**
+     * Adds a copy of an encoded append to the batch; each partition can have one.
+     *
+     * @return its index in the result of {@link #publish}
+     */
+    public int publishing(Bytes room, long append) {
+        batch.add(append);
+        published.add(room);
+        return published.size() - 1;
+    }
+
+    /** Maximum size of the batch in the log. */
+    public long publishBytes() {
+        return batch.bytes() + (long) OPERATION_BYTES_MAX * batch.count();
+    }
+
+    /**
+     * Executes the batch atomically.
+     *
+     * @return for each append the offset of its first event; the next events have consecutive offsets
+     * @throws SynapException PARTITION_NOT_FOUND when a room was deleted; OUT_OF_MEMORY
+     */
+    public long[] publish() {
+        access.ensureServing();
+        long locked = 0;
+        for (Bytes room : published) {
+            locked |= shards.shardOf(room);
+        }
+        access.ensureServed(locked);
+        access.admit(batch);
+        long[] offsets = new long[published.size()];
+        access.lock(locked);
+        try {
+            for (int i = 0; i < offsets.length; i++) {
+                StreamRoom room = shards.lockedRoom(published.get(i));
+                if (room == null) {
+                    throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
+                }
+                offsets[i] = room.appendOffset();
+            }
+            access.applyLocked(batch);
+        } finally {
+            access.unlock(locked);
+        }
+        for (int i = 0; i < offsets.length; i++) {
+            appended.accept(batch.operation(i));
+        }
+        return offsets;
+    }
+
+    public @Nullable PartitionState find(Bytes room) {
+        return shards.room(room);
+    }
+
+    /** The room of a topic's partition. */
+    public static Bytes room(Bytes topic, int partition) {
+        return Bytes.of(TopicPartitioner.roomOf(topic.toArray(), partition));
+    }
+}

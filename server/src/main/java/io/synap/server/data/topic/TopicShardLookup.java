@@ -1,0 +1,165 @@
+package io.synap.server.data.topic;
+
+import io.synap.engine.Shard;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.engine.topic.ExclusiveGroupState;
+import io.synap.engine.topic.TopicState;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.TopicCodec;
+import io.synap.protocol.operation.TopicOperation;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds topics, groups and rooms in their shards. Confined to its accessor's thread.
+ *
+ * <p>For methods that start with "locked" the caller has locked the shard. All others lock one shard at a time.
+ */
+final class TopicShardLookup {
+    private static final Comparator<Bytes> BY_NAME =
+            (left, right) -> Arrays.compareUnsigned(left.toArray(), right.toArray());
+
+    private final ShardAccessor access;
+    private final OperationWriter writer = new OperationWriter();
+    private final NativeByteString name = new NativeByteString();
+
+    TopicShardLookup(ShardAccessor access) {
+        this.access = access;
+    }
+
+    @Nullable
+    TopicState topic(Bytes topic) {
+        Shard shard = access.open(set(topic), name.length());
+        try {
+            return shard.topics().topic(name.address(), name.length());
+        } finally {
+            access.close();
+        }
+    }
+
+    @Nullable
+    ExclusiveGroupState group(Bytes group) {
+        Shard shard = access.open(set(group), name.length());
+        try {
+            return shard.topics().group(name.address(), name.length());
+        } finally {
+            access.close();
+        }
+    }
+
+    @Nullable
+    PartitionState room(Bytes room) {
+        Shard shard = access.open(set(room), name.length());
+        try {
+            StreamRoom found = shard.streams().find(name.address(), name.length());
+            return found == null ? null : PartitionState.of(found);
+        } finally {
+            access.close();
+        }
+    }
+
+    /** @throws SynapException PARTITION_NOT_FOUND */
+    PartitionState partition(Bytes room) {
+        PartitionState state = room(room);
+        if (state == null) {
+            throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
+        }
+        return state;
+    }
+
+    /** A count that can be read without the shard's lock. */
+    interface Count {
+        long of(Shard shard);
+    }
+
+    long count(Count count) {
+        long sum = 0;
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            sum += count.of(access.shard(index));
+        }
+        return sum;
+    }
+
+    interface Names {
+        List<Bytes> of(Shard shard);
+    }
+
+    /** The first names of all shards in unsigned byte order. */
+    List<Bytes> names(Names names, int most) {
+        List<Bytes> all = new ArrayList<>();
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            Shard shard = access.openAt(index);
+            try {
+                all.addAll(names.of(shard));
+            } finally {
+                access.close();
+            }
+        }
+        all.sort(BY_NAME);
+        return List.copyOf(all.subList(0, Math.min(most, all.size())));
+    }
+
+    /**
+     * Executes an operation and returns the number of its outcome.
+     *
+     * @throws SynapException when the operation is rejected
+     */
+    long execute(TopicOperation operation) {
+        OperationOutcome outcome = access.write(TopicCodec.encode(operation, writer), ShardAccessor.noSink());
+        ErrorCode rejection = outcome.rejection();
+        if (rejection != null) {
+            throw new SynapException(rejection);
+        }
+        return outcome.number();
+    }
+
+    private long set(Bytes text) {
+        return name.set(text.toArray()).address();
+    }
+
+    private Shard locked(Bytes of) {
+        int index = HashSlots.shardOf(set(of), name.length());
+        access.ensureServed(1L << index);
+        return access.shard(index);
+    }
+
+    @Nullable
+    TopicState lockedTopic(Bytes topic) {
+        return locked(topic).topics().topic(name.address(), name.length());
+    }
+
+    @Nullable
+    ExclusiveGroupState lockedGroup(Bytes group) {
+        return locked(group).topics().group(name.address(), name.length());
+    }
+
+    @Nullable
+    StreamRoom lockedRoom(Bytes room) {
+        return locked(room).streams().find(name.address(), name.length());
+    }
+
+    /** The bit of a name's shard in a set of shards to lock. */
+    long shardOf(Bytes of) {
+        return 1L << HashSlots.shardOf(set(of), name.length());
+    }
+
+    static void checkName(Bytes name, String what) {
+        if (name.length() == 0 || name.length() > TopicLimits.NAME_BYTES_MAX) {
+            throw invalid(what + " has 1 to " + TopicLimits.NAME_BYTES_MAX + " bytes");
+        }
+    }
+
+    static SynapException invalid(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+}

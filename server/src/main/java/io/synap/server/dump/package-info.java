@@ -1,5 +1,0 @@
-/** Converts keys of all types, and rooms, to the payloads of Redis' DUMP and back. */
-@NullMarked
-package io.synap.server.dump;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The commands of all families, put together for one event loop. */
-@NullMarked
-package io.synap.server.family;
-
-import org.jspecify.annotations.NullMarked;

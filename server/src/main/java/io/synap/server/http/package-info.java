@@ -1,8 +1,0 @@
-/**
- * HTTP: routes, requests and replies, all on the event loop that reads the request. Begin with
- * {@link io.synap.server.http.HttpApiServer}, then {@code HttpRequestDispatcher}.
- */
-@NullMarked
-package io.synap.server.http;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,118 @@
+package io.synap.server.lifecycle.extension;
+
+import io.synap.analysis.LogAnalysis;
+import io.synap.analysis.request.RequestBatchEncoder;
+import io.synap.analysis.request.RequestRecordStore;
+import io.synap.analysis.store.ApiMonitorSettings;
+import io.synap.analysis.store.RequestCounters;
+import io.synap.client.room.NewEvent;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the records of this server's own HTTP requests. Event loops fill batches, and one thread appends them.
+ * Thread-safe.
+ */
+public final class AccessRecordWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(AccessRecordWriter.class);
+
+    /** Those that wait for the thread. */
+    private static final int BATCHES_MAX = 64;
+
+    /** Each append wakes several threads, which costs as much as encoding thousands of records. */
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** So many batches end the pause. */
+    private static final int BATCHES_URGENT = BATCHES_MAX / 4;
+
+    private final LogAnalysisService service;
+    private final ApiMonitorSettings settings;
+    private final RequestCounters counters;
+    private final Clock clock;
+    private final BlockingQueue<RequestBatchEncoder> waiting = new ArrayBlockingQueue<>(BATCHES_MAX);
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
+            1,
+            Thread.ofPlatform().name("synap-monitor-edge").daemon().factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+    private volatile long pauseEndNanos = System.nanoTime();
+
+    /** Whether the last append has failed. Only the first of a series is logged. */
+    private volatile boolean isFailing;
+
+    AccessRecordWriter(LogAnalysisService service, ApiMonitorSettings settings, Clock clock) {
+        this.service = service;
+        this.settings = settings;
+        this.counters = service.counters().requests;
+        this.clock = clock;
+        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    public ApiMonitorSettings settings() {
+        return settings;
+    }
+
+    public Clock clock() {
+        return clock;
+    }
+
+    /** Takes a batch, or counts its records as dropped. It never waits. */
+    public void submit(RequestBatchEncoder batch) {
+        if (!service.mayRun()) {
+            counters.notWritable.add(batch.count());
+        } else if (!waiting.offer(batch)) {
+            counters.overflowed.add(batch.count());
+        } else if (isScheduled.compareAndSet(false, true)) {
+            var _ = thread.schedule(this::store, pauseEndNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        } else if (waiting.size() == BATCHES_URGENT) {
+            thread.execute(this::store);
+        }
+    }
+
+    private void store() {
+        pauseEndNanos = System.nanoTime() + PAUSE_NANOS;
+        isScheduled.set(false);
+        List<RequestBatchEncoder> batches = new ArrayList<>();
+        if (waiting.drainTo(batches) == 0) {
+            return;
+        }
+        long count = batches.stream().mapToLong(RequestBatchEncoder::count).sum();
+        try {
+            LogAnalysis analysis = service.analysis();
+            analysis.geoLocator().refresh();
+            List<NewEvent<byte[]>> events = batches.stream()
+                    .map(each -> settings.geoFile().isEmpty() ? each : each.located(analysis.geoLocator()::locate))
+                    .map(RequestBatchEncoder::toEvent)
+                    .toList();
+            analysis.store().ensureProject(settings.project(), true);
+            new RequestRecordStore(analysis.store(), settings.project()).appendBatches(events, false);
+            counters.received("edge", count);
+            isFailing = false;
+        } catch (RuntimeException failed) {
+            counters.failed.add(count);
+            if (!isFailing && !thread.isShutdown()) {
+                LOG.warn("the records of monitor.paths cannot be stored: {}", failed.toString());
+            }
+            isFailing = true;
+        }
+    }
+
+    /** Stores what the loops have handed over, within this time. */
+    void close(Duration grace) {
+        thread.execute(this::store);
+        thread.shutdown();
+        if (!HandlerThreadPools.awaitEnd(thread, grace)) {
+            thread.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.synap.server.lifecycle.extension;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.report.AnalysisId;
+import io.synap.analysis.report.AnalysisStatusEvent;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.dispatch.SubscriptionSource;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.data.stream.StreamHandlerRegistry;
+import java.util.List;
+
+/** Opens subscriptions to the progress of analyses. Confined to one event loop. */
+public final class AnalysisProgressSource implements SubscriptionSource {
+    private static final String COMMAND = "logs.subscribe_analyses";
+    private static final String QUERY = "project?:string analysis_id?:string cursor?:string";
+    private static final FieldSchema ARGUMENTS = FieldSchema.of(QUERY);
+
+    private final LogAnalysisService service;
+    private final StreamHandlerRegistry rooms;
+
+    /** Adds its command to the registry. */
+    public AnalysisProgressSource(LogAnalysisService service, StreamHandlerRegistry rooms, CommandRegistry commands) {
+        this.service = service;
+        this.rooms = rooms;
+        commands.add(COMMAND, call -> call.live().subscribe(call, this));
+    }
+
+    public List<SubscriptionRoute> livePaths() {
+        String about = "The progress and the end of analyses.";
+        return List.of(
+                SubscriptionRoute.webSocket(COMMAND, "/ws/analysis", QUERY, about, this),
+                SubscriptionRoute.events(COMMAND, "/api/v1/analyses/stream", QUERY, about, this));
+    }
+
+    @Override
+    public long shards(RequestParameters arguments) {
+        return 1L << LogAnalysisService.SHARD;
+    }
+
+    @Override
+    public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+        service.ensureEnabled();
+        ObjectNode given = JsonNodeFactory.instance.objectNode();
+        LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, given);
+        RequestParameters arguments = JsonObjectReader.of(given);
+        String project = arguments.textOrNull("project");
+        String text = arguments.textOrNull("analysis_id");
+        AnalysisId id =
+                text == null ? null : project == null ? AnalysisId.parse(text) : AnalysisId.parse(text, project);
+        project = id == null ? project : id.project();
+        if (project != null) {
+            LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+        }
+        ObjectNode start = given.retain("cursor").put("from", "first");
+        AnalysisProgressSubscription subscription = new AnalysisProgressSubscription(
+                sink,
+                call.identity(),
+                project,
+                id,
+                notices -> rooms.follow(AnalysisStatusEvent.ROOM, JsonObjectReader.of(start), notices));
+        subscription.follow();
+        if (id != null) {
+            subscription.tell(service.endOf(id));
+        }
+        return subscription;
+    }
+}

@@ -1,0 +1,213 @@
+package io.synap.server.lifecycle.extension;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.ListQuerySchema;
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.loki.LokiApi;
+import io.synap.analysis.loki.LokiTail;
+import io.synap.analysis.records.LogRecordQuery;
+import io.synap.analysis.store.ProjectRooms;
+import io.synap.analysis.tail.LiveTailService;
+import io.synap.analysis.tail.TailCursor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.command.LogCommandCatalogue;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.dispatch.SubscriptionSource;
+import io.synap.server.core.dispatch.UnsubscribeHandlers;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.data.stream.StreamHandlerRegistry;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+
+/** Opens live tails of projects. The start is fixed here, so a tail misses nothing after its answer. Confined to one event loop. */
+public final class LogTailSource implements SubscriptionSource {
+    private static final String COMMAND = "logs.subscribe";
+    private static final FieldSchema ARGUMENTS = FieldSchema.of(LogCommandCatalogue.TAIL_QUERY);
+
+    private static final String ALL_QUERY = "project?:string " + LogCommandCatalogue.TAIL_QUERY;
+    private static final FieldSchema LOKI_ARGUMENTS = FieldSchema.of(LokiTail.ARGUMENTS);
+
+    private final LogAnalysisService service;
+    private final StreamHandlerRegistry rooms;
+    private final ShardAccessor access;
+    private final NativeByteString name = new NativeByteString();
+
+    /** Adds its commands to the registry. */
+    public LogTailSource(
+            LogAnalysisService service, StreamHandlerRegistry rooms, ShardAccessor access, CommandRegistry commands) {
+        this.service = service;
+        this.rooms = rooms;
+        this.access = access;
+        commands.add(COMMAND, call -> call.live().subscribe(call, this))
+                .add("logs.unsubscribe", UnsubscribeHandlers::leave);
+    }
+
+    public List<SubscriptionRoute> livePaths() {
+        String path = LogCommand.PROJECT + "/logs/stream";
+        String about = "The records of a project as they arrive.";
+        return List.of(
+                SubscriptionRoute.events(COMMAND, path, LogCommandCatalogue.TAIL_QUERY, about, this),
+                SubscriptionRoute.webSocket(COMMAND, path, LogCommandCatalogue.TAIL_QUERY, about, this),
+                SubscriptionRoute.events(
+                        COMMAND,
+                        "/api/v1/logs/stream",
+                        ALL_QUERY,
+                        "The records of all projects that the caller may read, as they arrive.",
+                        new ForAll()),
+                new ForLoki(true).path(),
+                new ForLoki(false).path());
+    }
+
+    @Override
+    public long shards(RequestParameters arguments) {
+        return 1L << LogAnalysisService.SHARD;
+    }
+
+    @Override
+    public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+        service.ensureEnabled();
+        call.name(0, name, "project");
+        String project = new String(name.toArray(), StandardCharsets.UTF_8);
+        LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+        ObjectNode filters = JsonNodeFactory.instance.objectNode();
+        LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, filters);
+        return open(project, filters, true, sink);
+    }
+
+    private LiveSubscription open(String project, ObjectNode filters, boolean isAlone, SubscriptionSink sink) {
+        String cursor = filters.path("cursor").asText("");
+        TailCursor resumed = cursor.isEmpty() ? null : TailCursor.parse(cursor);
+        String from = filters.path("from").asText("");
+        ObjectNode start = JsonNodeFactory.instance.objectNode();
+        if (resumed != null) {
+            start.put("cursor", resumed.ofRoom());
+        } else if (!Set.of("", "next").contains(from)) {
+            start.put("time", from);
+        }
+        StreamHandlerRegistry.Start found = start(project, start);
+        int index = resumed != null && found.recovered() ? resumed.index() : 0;
+        return new LogTailSubscription(
+                service.tails(),
+                sink,
+                access,
+                new LogTailSubscription.Start(
+                        project,
+                        filters.remove(List.of("cursor", "from")),
+                        new TailCursor(found.epoch(), found.offset(), index),
+                        found.recovered(),
+                        null,
+                        isAlone));
+    }
+
+    /** The tail of all projects, or of the one in the query. */
+    private final class ForAll implements SubscriptionSource {
+        @Override
+        public long shards(RequestParameters arguments) {
+            return LogTailSource.this.shards(arguments);
+        }
+
+        @Override
+        public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+            if (call.arguments().has("project")) {
+                return LogTailSource.this.open(call, sink);
+            }
+            service.ensureEnabled();
+            ObjectNode filters = JsonNodeFactory.instance.objectNode();
+            LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, filters);
+            if (filters.has("cursor")) {
+                throw JsonObjectReader.invalid("only the tail of one project has a cursor; continue with 'from'");
+            }
+            String from = filters.path("from").asText("");
+            if (!from.equals("first")) {
+                long now = access.toWall(access.now());
+                from = Long.toString(Set.of("", "next").contains(from) ? now : ListQuerySchema.millis("from", from));
+            }
+            var _ = LogRecordQuery.filter(filters.without("from"));
+            ClientIdentity identity = call.identity();
+            return new MultiProjectTail(
+                    service,
+                    sink,
+                    LogRecordQuery.projects(filters)
+                            .and(project -> LogCallerContext.may(identity, ProjectPermission.READ, project)),
+                    from,
+                    (project, start, part) ->
+                            LogTailSource.this.open(project, filters.deepCopy().put("from", start), false, part));
+        }
+    }
+
+    /** The tail of Loki's API. */
+    private final class ForLoki implements SubscriptionSource {
+        private final boolean inPath;
+
+        ForLoki(boolean inPath) {
+            this.inPath = inPath;
+        }
+
+        SubscriptionRoute path() {
+            String about = "The lines of a LogQL query as they arrive, in the messages of Loki.";
+            String query = LokiTail.ARGUMENTS + (inPath ? "" : " project?:string");
+            return SubscriptionRoute.webSocket(
+                    COMMAND, (inPath ? LogCommand.PROJECT : "") + LokiTail.PATH, query, about, this);
+        }
+
+        @Override
+        public long shards(RequestParameters arguments) {
+            return LogTailSource.this.shards(arguments);
+        }
+
+        @Override
+        public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+            service.ensureEnabled();
+            String project = project(call);
+            LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+            ObjectNode arguments = JsonNodeFactory.instance.objectNode();
+            LogAnalysisHandlers.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
+            LokiTail request = new LokiTail(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());
+            ObjectNode none = arguments.objectNode();
+            StreamHandlerRegistry.Start found = start(project, none);
+            TailCursor cursor = new TailCursor(found.epoch(), found.offset(), 0);
+            return new LogTailSubscription(
+                    service.tails(),
+                    sink,
+                    access,
+                    new LogTailSubscription.Start(project, none, cursor, true, request, true));
+        }
+
+        private String project(CommandCall call) {
+            if (!inPath && !call.arguments().has("project")) {
+                return LokiApi.project(call.upgradeHeader("x-scope-orgid"));
+            }
+            call.name(0, name, "project");
+            return new String(name.toArray(), StandardCharsets.UTF_8);
+        }
+    }
+
+    /** @throws SynapException PROJECT_NOT_FOUND, INVALID_ARGUMENT */
+    StreamHandlerRegistry.Start start(String project, ObjectNode arguments) {
+        try {
+            return rooms.start(ProjectRooms.RECORDS + project, JsonObjectReader.of(arguments));
+        } catch (SynapException refused) {
+            if (refused.code() == ErrorCode.INVALID_ARGUMENT) {
+                throw JsonObjectReader.invalid(
+                        "'from' must be first, next, milliseconds since 1970 or a time of ISO 8601");
+            }
+            throw refused.code() == ErrorCode.ROOM_NOT_FOUND
+                    ? LiveTailService.notFound(JsonObjectReader.shorten(project))
+                    : refused;
+        }
+    }
+}

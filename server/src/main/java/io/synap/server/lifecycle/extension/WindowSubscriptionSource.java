@@ -1,0 +1,139 @@
+package io.synap.server.lifecycle.extension;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.analysis.window.EndpointMetricsRow;
+import io.synap.analysis.window.RequestMetricCommands;
+import io.synap.analysis.window.RequestMetricFeed;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.command.LogCommandCatalogue;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.dispatch.SubscriptionSource;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.ArrayDeque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Opens subscriptions to the windows of requests. Confined to one event loop. */
+public final class WindowSubscriptionSource implements SubscriptionSource {
+    private static final String COMMAND = "monitor.subscribe";
+    private static final String QUERY = LogCommandCatalogue.WINDOW_QUERY;
+    private static final FieldSchema ARGUMENTS = FieldSchema.of(QUERY);
+    private static final long PAUSE_MILLIS = 500;
+
+    private final LogAnalysisService service;
+    private final LogTailSource tails;
+
+    /** Adds its command to the registry. */
+    public WindowSubscriptionSource(LogAnalysisService service, LogTailSource tails, CommandRegistry commands) {
+        this.service = service;
+        this.tails = tails;
+        commands.add(COMMAND, call -> call.live().subscribe(call, this));
+    }
+
+    public SubscriptionRoute livePath() {
+        String about = "The windows of a minute, each time that they change.";
+        return SubscriptionRoute.events(COMMAND, RequestMetricCommands.METRICS + "/stream", QUERY, about, this);
+    }
+
+    @Override
+    public long shards(RequestParameters arguments) {
+        return 1L << LogAnalysisService.SHARD;
+    }
+
+    @Override
+    public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+        service.ensureEnabled();
+        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
+        LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, arguments);
+        String project = JsonObjectReader.of(arguments).textOrNull("project");
+        ClientIdentity identity = call.identity();
+        if (project != null) {
+            LogCallerContext.require(identity, ProjectPermission.READ, project);
+            var _ = tails.start(project, arguments.objectNode());
+        }
+        return new Subscription(
+                sink,
+                project,
+                new RequestMetricFeed(arguments, id -> LogCallerContext.may(identity, ProjectPermission.READ, id)));
+    }
+
+    /** {@code metric-update}: {@code {window}}. */
+    private static final class Event extends SubscriptionEvent {
+        private final EndpointMetricsRow row;
+
+        Event(EndpointMetricsRow row) {
+            super("metric-update", null);
+            this.row = row;
+        }
+
+        @Override
+        protected void members(ResultEncoder out) {
+            out.name("window").verbatim(SnakeCaseJson.write(row.json()));
+        }
+    }
+
+    /** It asks for changes only when its client has received the earlier ones. */
+    private final class Subscription implements LiveSubscription {
+        private final SubscriptionSink sink;
+        private final @Nullable String project;
+        private final SubscriptionPoller<List<EndpointMetricsRow>> poller;
+        private final ArrayDeque<EndpointMetricsRow> waiting = new ArrayDeque<>();
+        private final RequestMetricFeed feed;
+        private long pauseMillis;
+
+        Subscription(SubscriptionSink sink, @Nullable String project, RequestMetricFeed feed) {
+            this.sink = sink;
+            this.project = project;
+            this.feed = feed;
+            this.poller = new SubscriptionPoller<>(service, sink, feed::changes, this::changed, this::end);
+        }
+
+        @Override
+        public void describe(ResultEncoder out) {
+            out.name("project").any(project);
+        }
+
+        private void changed(List<EndpointMetricsRow> rows) {
+            waiting.addAll(rows);
+            pauseMillis = feed.hasMore() ? 0 : PAUSE_MILLIS;
+            resume();
+        }
+
+        @Override
+        public void resume() {
+            int before = waiting.size();
+            while (!waiting.isEmpty() && sink.capacity() > 0) {
+                sink.send(new Event(waiting.remove()));
+            }
+            if (waiting.size() < before) {
+                sink.flush(0);
+            }
+            if (waiting.isEmpty() && sink.capacity() > 0) {
+                poller.schedulePoll(pauseMillis);
+            }
+        }
+
+        private void end(SynapException reason) {
+            close();
+            sink.end(reason);
+        }
+
+        @Override
+        public void close() {
+            waiting.clear();
+            poller.close();
+        }
+    }
+}

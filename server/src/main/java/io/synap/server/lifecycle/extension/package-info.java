@@ -1,0 +1,5 @@
+/** The commands of log analysis, and when it runs. Start with {@link io.synap.server.lifecycle.extension.LogAnalysisHandlers}. */
+@NullMarked
+package io.synap.server.lifecycle.extension;
+
+import org.jspecify.annotations.NullMarked;

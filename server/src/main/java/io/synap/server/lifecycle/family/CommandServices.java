@@ -1,0 +1,57 @@
+package io.synap.server.lifecycle.family;
+
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.admin.HttpConnectionRegistry;
+import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.data.collection.json.CollectionHandlerRegistry;
+import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.RedriveStartListener;
+import io.synap.server.data.feed.ChangeFeed;
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.pubsub.SlowSubscriberLimits;
+import io.synap.server.data.queue.QueueLimits;
+import io.synap.server.data.stream.RoomSubscriptionContext;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.topic.TopicLimits;
+import io.synap.server.lifecycle.extension.LogAnalysisService;
+
+/**
+ * The dependencies of all command handlers, shared by all event loops and transports. Thread-safe.
+ *
+ * @param control decides who may execute what
+ * @param limits what one command may ask for
+ * @param streams what rooms and events may be
+ * @param queues what queues may hold
+ * @param topics what topics and groups may be
+ * @param changes the feed of the node's changes
+ * @param rooms who follows rooms and who is in them
+ * @param redrives is told which redrives a client waits for
+ * @param channels what may wait for subscribers of channels
+ * @param clients the connections over HTTP
+ * @param accounts users, API keys and roles
+ * @param reports is told the results of long operations of log analysis
+ * @param collections the handlers of collections and scripts, and the open transactions
+ */
+public record CommandServices(
+        DataNode node,
+        AccessControl control,
+        CommandLimits limits,
+        StreamLimits streams,
+        QueueLimits queues,
+        TopicLimits topics,
+        ChangeFeed changes,
+        RoomSubscriptionContext rooms,
+        RedriveStartListener redrives,
+        PubSubService pubSub,
+        SlowSubscriberLimits channels,
+        ServerAdmin admin,
+        PerformanceMonitor performance,
+        HttpConnectionRegistry clients,
+        AccountAuthenticator accounts,
+        LogAnalysisService logs,
+        CompletionPublisher.Reports reports,
+        CollectionHandlerRegistry.Shared collections) {}

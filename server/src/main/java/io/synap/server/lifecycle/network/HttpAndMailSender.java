@@ -1,0 +1,117 @@
+package io.synap.server.lifecycle.network;
+
+import io.synap.analysis.notification.OutboundTransport;
+import io.synap.analysis.source.LogSourceNetwork;
+import io.synap.server.config.LogsConfig;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.PemTrustOptions;
+import io.vertx.ext.mail.LoginOption;
+import io.vertx.ext.mail.MailClient;
+import io.vertx.ext.mail.MailConfig;
+import io.vertx.ext.mail.MailMessage;
+import io.vertx.ext.mail.StartTLSOptions;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Calls webhooks and AI providers and sends e-mail, on the event loop of the sources. Thread-safe. */
+public final class HttpAndMailSender implements OutboundTransport {
+    private static final int SMTP_WAIT_SECONDS = 15;
+
+    private final LogSourceSockets network;
+    private final LogsConfig config;
+
+    /** Opens nothing. */
+    public HttpAndMailSender(LogSourceSockets network, LogsConfig config) {
+        this.network = network;
+        this.config = config;
+    }
+
+    /** A lookup cannot be interrupted, and would hold the carrier of a virtual thread. */
+    @Override
+    public CompletableFuture<List<InetAddress>> resolve(String host) {
+        CompletableFuture<List<InetAddress>> result = new CompletableFuture<>();
+        Thread.ofPlatform().name("synap-logs-resolver").daemon().start(() -> {
+            try {
+                result.complete(network.resolve(host));
+            } catch (IOException failed) {
+                result.completeExceptionally(failed);
+            }
+        });
+        return result;
+    }
+
+    @Override
+    public CompletableFuture<Integer> post(URI url, InetAddress address, Map<String, String> headers, byte[] body) {
+        CompletableFuture<LogSourceNetwork.Response> response = network.send("POST", url, address, headers, body, null);
+        CompletableFuture<Integer> status = response.thenApply(LogSourceNetwork.Response::status);
+        var _ = status.whenComplete((code, failure) -> response.cancel(true));
+        return status;
+    }
+
+    @Override
+    public CompletableFuture<?> send(
+            String method, URI url, InetAddress address, Map<String, String> headers, byte[] body, Receiver to) {
+        return network.send(method, url, address, headers, body, to);
+    }
+
+    @Override
+    public CompletableFuture<?> mail(String id, List<String> to, String subject, String text) {
+        MailConfig smtp;
+        try {
+            smtp = smtp();
+        } catch (IOException failed) {
+            return CompletableFuture.failedFuture(
+                    new IOException("logs.smtp_password_file or logs.smtp_ca_file cannot be read", failed));
+        }
+        MailMessage message = new MailMessage()
+                .setFrom(config.smtpFrom())
+                .setTo(to)
+                .setSubject(subject)
+                .setText(text)
+                .addHeader("Message-ID", "<" + id + "@" + smtp.getOwnHostname() + ">")
+                .addHeader("Auto-Submitted", "auto-generated");
+        Vertx vertx = network.vertx();
+        CompletableFuture<Object> result = new CompletableFuture<>();
+        vertx.runOnContext(_ -> {
+            // A client for each message, because only closing a client ends its connection.
+            MailClient client = MailClient.create(vertx, smtp);
+            var _ = result.whenComplete((sent, failure) -> client.close());
+            client.sendMail(message)
+                    .onComplete(
+                            result::complete,
+                            failure -> result.completeExceptionally(OutboundHttpRequest.reason(failure)));
+        });
+        return result;
+    }
+
+    /** It reads the files each time, so they can be replaced while the server runs. */
+    private MailConfig smtp() throws IOException {
+        // The client checks the name in the certificate only if no algorithm for that is set here.
+        MailConfig smtp = new MailConfig(config.smtpHost().orElseThrow(), config.smtpPort())
+                .setSsl(config.smtpTls().equals("tls"))
+                .setStarttls(config.smtpTls().equals("starttls") ? StartTLSOptions.REQUIRED : StartTLSOptions.DISABLED)
+                .setOwnHostname(config.smtpFrom().substring(config.smtpFrom().indexOf('@') + 1))
+                .setUserAgent("Synap")
+                .setKeepAlive(false)
+                .setConnectTimeout(SMTP_WAIT_SECONDS * 1000)
+                .setIdleTimeout(SMTP_WAIT_SECONDS)
+                .setLogin(config.smtpUser().isPresent() ? LoginOption.REQUIRED : LoginOption.DISABLED);
+        config.smtpUser().ifPresent(smtp::setUsername);
+        if (config.smtpPasswordFile().isPresent()) {
+            smtp.setPassword(
+                    Files.readString(Path.of(config.smtpPasswordFile().get())).strip());
+        }
+        if (config.smtpCaFile().isPresent()) {
+            byte[] certificates = Files.readAllBytes(Path.of(config.smtpCaFile().get()));
+            smtp.setTrustOptions(new PemTrustOptions().addCertValue(Buffer.buffer(certificates)));
+        }
+        return smtp;
+    }
+}

@@ -1,0 +1,152 @@
+package io.synap.server.lifecycle.network;
+
+import io.synap.analysis.notification.OutboundTransport.Receiver;
+import io.synap.analysis.source.LogSourceNetwork;
+import io.synap.server.core.node.ConnectionLimit;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.socket.HttpClientFactory;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.PoolOptions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sockets of log sources. They have threads of their own, so that a flood of logs or a handshake of TLS does not
+ * hold up clients. Thread-safe.
+ */
+public final class LogSourceSockets implements LogSourceNetwork, AutoCloseable {
+    /** Over all sources. Each has about 16 KB of heap. */
+    private static final int CONNECTIONS_MAX = 1024;
+
+    private static final int CONNECT_MILLIS_MAX = 5_000;
+
+    private final DataNode node;
+    private final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
+    /** Guarded by this; null until a URL is polled. */
+    private @Nullable Web web;
+
+    private record Web(Vertx vertx, HttpClient client) {}
+
+    /** Opens nothing. */
+    public LogSourceSockets(DataNode node) {
+        this.node = node;
+    }
+
+    @Override
+    public Port listenTcp(String host, int port, Consumer<InputStream> receiver) throws IOException {
+        try {
+            return new TcpLogListener(new InetSocketAddress(host, port), this::reserveConnection, receiver);
+        } catch (IOException failed) {
+            throw cannotListen("TCP", host, port, failed);
+        }
+    }
+
+    @Override
+    public Port listenUdp(String host, int port, BiConsumer<InetAddress, byte[]> receiver) throws IOException {
+        try {
+            return new UdpLogListener(new InetSocketAddress(host, port), receiver);
+        } catch (IOException failed) {
+            throw cannotListen("UDP", host, port, failed);
+        }
+    }
+
+    private static IOException cannotListen(String protocol, String host, int port, IOException failed) {
+        return new IOException(
+                "cannot listen on the " + protocol + " port " + port + " of " + host + ": " + failed.getMessage(),
+                failed);
+    }
+
+    private Runnable reserveConnection() throws IOException {
+        Runnable file = reserveFile();
+        if (!connections.tryAcquire()) {
+            file.run();
+            throw new IOException("sources have " + CONNECTIONS_MAX + " connections");
+        }
+        return () -> {
+            connections.release();
+            file.run();
+        };
+    }
+
+    @Override
+    public Runnable reserveFile() throws IOException {
+        if (ConnectionLimit.opened(node) > 0) {
+            ConnectionLimit.closed();
+            throw new IOException(
+                    "the limit of open files (ulimit -n) and the heap (-Xmx) allow no further file or connection");
+        }
+        return ConnectionLimit::closed;
+    }
+
+    @Override
+    public List<InetAddress> resolve(String host) throws IOException {
+        return List.of(InetAddress.getAllByName(host));
+    }
+
+    @Override
+    public CompletableFuture<Response> get(
+            URI url, InetAddress address, Map<String, String> headers, long from, int bytesMax) {
+        Web used = web();
+        return new OutboundHttpRequest("GET", from, bytesMax, null)
+                .start(used.vertx(), used.client(), url, address, headers, null);
+    }
+
+    /** As {@link #get}; the body of the answer goes only to the receiver. */
+    CompletableFuture<Response> send(
+            String method,
+            URI url,
+            InetAddress address,
+            Map<String, String> headers,
+            byte[] body,
+            @Nullable Receiver to) {
+        Web used = web();
+        return new OutboundHttpRequest(method, 0, 0, to)
+                .start(
+                        used.vertx(),
+                        used.client(),
+                        url,
+                        address,
+                        headers,
+                        body.length == 0 ? null : Buffer.buffer(body));
+    }
+
+    Vertx vertx() {
+        return web().vertx();
+    }
+
+    private synchronized Web web() {
+        if (web == null) {
+            Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1).setUseDaemonThread(true));
+            // A connection that is kept could be closed by its server just when it is used again.
+            web = new Web(
+                    vertx,
+                    HttpClientFactory.create(
+                            vertx,
+                            new HttpClientOptions().setKeepAlive(false).setConnectTimeout(CONNECT_MILLIS_MAX),
+                            new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX)));
+        }
+        return web;
+    }
+
+    /** After the sources have stopped. */
+    @Override
+    public synchronized void close() {
+        if (web != null) {
+            var _ = web.vertx().close();
+        }
+    }
+}

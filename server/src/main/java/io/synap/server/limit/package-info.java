@@ -1,5 +1,0 @@
-/** The limits at which the server refuses or drops something. No other package of the server is needed here. */
-@NullMarked
-package io.synap.server.limit;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The node: all reads and writes of all transports go through {@link io.synap.server.node.ShardAccessor}, which also checks
- * limits and durability.
- */
-@NullMarked
-package io.synap.server.node;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** How a member of a cluster forwards requests and connections to its leader, whatever their protocol. */
-@NullMarked
-package io.synap.server.relay;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Replication over the network: the port for replicas, the link to the primary, and the commands of an administrator. */
-@NullMarked
-package io.synap.server.replica;
-
-import org.jspecify.annotations.NullMarked;

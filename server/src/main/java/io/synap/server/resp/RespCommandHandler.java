@@ -1,7 +1,0 @@
-package io.synap.server.resp;
-
-/** Executes one command: writes exactly one reply or suspends the connection. */
-@FunctionalInterface
-interface RespCommandHandler {
-    void execute(RespCommandContext call);
-}

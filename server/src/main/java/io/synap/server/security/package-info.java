@@ -1,5 +1,0 @@
-/** Client identities and their permissions on named resources. Knows no transport and stores nothing. */
-@NullMarked
-package io.synap.server.security;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Sharding. Each shard group is a Raft group that serves some of the shards. This package has the topology, the RPCs
- * between groups, and shard migration.
- */
-@NullMarked
-package io.synap.server.shards;
-
-import org.jspecify.annotations.NullMarked;

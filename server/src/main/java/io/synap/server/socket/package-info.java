@@ -1,5 +1,0 @@
-/** Options and helpers of all listening sockets and their event loops. */
-@NullMarked
-package io.synap.server.socket;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The sockets of the sources of log analysis: listeners for TCP and UDP, and a client for HTTP. */
-@NullMarked
-package io.synap.server.source;
-
-import org.jspecify.annotations.NullMarked;

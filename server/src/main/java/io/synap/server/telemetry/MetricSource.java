@@ -1,7 +1,0 @@
-package io.synap.server.telemetry;
-
-/** A source of metrics. Called at each scrape by one thread, outside of the event loops. */
-@FunctionalInterface
-public interface MetricSource {
-    void collect(MetricFamilies families);
-}

@@ -1,5 +1,0 @@
-/** The time of the state, and its relation to the wall clock. */
-@NullMarked
-package io.synap.server.time;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * TLS for the listening sockets: certificates are read from PEM files, checked, and replaced while the server runs.
- *
- * <p>Read {@code TlsKeyMaterial} first, then {@code CertificateReloader}.
- */
-@NullMarked
-package io.synap.server.tls;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,123 @@
+package io.synap.server.transport.embedded;
+
+import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.AnswerThread;
+import io.synap.client.transport.Transport;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.value.ProtoFrameCodec;
+import io.synap.server.data.presence.PresenceService;
+import io.synap.server.lifecycle.family.CommandServices;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Accepts clients in the server's process. Thread-safe.
+ *
+ * <p>There are a few loops, and the calls of a thread always use the same one. Callers' threads execute the commands. A
+ * helper thread does the work that is due while no caller is inside a loop: timeouts, synced logs and events.
+ */
+public final class EmbeddedEndpoint implements AutoCloseable {
+    private static final int LOOPS_MAX = 16;
+    private static final long PRESENCE_MILLIS = 250;
+
+    private final ScheduledThreadPoolExecutor helper;
+    private final List<EmbeddedEventLoop> loops = new ArrayList<>();
+    private final ProtoFrameCodec frames = new ProtoFrameCodec();
+    private final Set<EmbeddedTransport> transports = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger made = new AtomicInteger();
+    private volatile @Nullable Thread helping;
+    private volatile boolean closed;
+
+    /**
+     * @param metrics creates the counters of one loop
+     * @param subscriptionsMax how many subscriptions one client may have
+     */
+    public EmbeddedEndpoint(CommandServices services, Supplier<CommandMetricsRecorder> metrics, int subscriptionsMax) {
+        helper = new ScheduledThreadPoolExecutor(1, task -> {
+            Thread thread = new Helper(task);
+            thread.setDaemon(true);
+            helping = thread;
+            return thread;
+        });
+        helper.setRemoveOnCancelPolicy(true);
+        int processors = Runtime.getRuntime().availableProcessors();
+        int count = Math.min(LOOPS_MAX, 2 * Integer.highestOneBit(Math.max(1, 2 * processors - 1)));
+        for (int i = 0; i < count; i++) {
+            loops.add(new EmbeddedEventLoop(services, metrics.get(), subscriptionsMax, helper));
+        }
+        PresenceService presence = services.rooms().presence();
+        var _ = helper.scheduleWithFixedDelay(
+                () -> {
+                    var _ = presence.sweep();
+                },
+                PRESENCE_MILLIS,
+                PRESENCE_MILLIS,
+                TimeUnit.MILLISECONDS);
+    }
+
+    private static final class Helper extends Thread implements AnswerThread {
+        Helper(Runnable task) {
+            super(task, "synap-embedded");
+        }
+    }
+
+    /** Creates the transport of a client. It ends with the client or with the server. */
+    public Transport newTransport() {
+        return newTransport(ClientIdentity.OPEN);
+    }
+
+    /** The same for a client whose calls have this identity. */
+    public Transport newTransport(ClientIdentity identity) {
+        EmbeddedTransport transport =
+                new EmbeddedTransport(this, loops.get(made.getAndIncrement() & (loops.size() - 1)), identity);
+        transports.add(transport);
+        if (closed) {
+            transport.close(stopped());
+        }
+        return transport;
+    }
+
+    private static SynapClientException stopped() {
+        return SynapClientException.ofServer(ErrorCode.SHUTTING_DOWN.name(), ErrorCode.SHUTTING_DOWN.message());
+    }
+
+    void closed(EmbeddedTransport transport) {
+        transports.remove(transport);
+    }
+
+    /** The loop of the calling thread. */
+    EmbeddedEventLoop loop() {
+        return loops.get((int) Thread.currentThread().threadId() & (loops.size() - 1));
+    }
+
+    List<EmbeddedEventLoop> loops() {
+        return loops;
+    }
+
+    ProtoFrameCodec frames() {
+        return frames;
+    }
+
+    /** Whether the calling thread is the helper. */
+    boolean isHelping() {
+        return Thread.currentThread().equals(helping);
+    }
+
+    /** Closes all transports. No command executes after this method has returned. */
+    @Override
+    public void close() {
+        closed = true;
+        List.copyOf(transports).forEach(each -> each.close(stopped()));
+        loops.forEach(EmbeddedEventLoop::close);
+        helper.shutdownNow();
+    }
+}

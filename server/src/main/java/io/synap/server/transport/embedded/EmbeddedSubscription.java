@@ -1,0 +1,149 @@
+package io.synap.server.transport.embedded;
+
+import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.Feed;
+import io.synap.client.wire.Value;
+import io.synap.client.wire.WireEvent;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One subscription of an embedded client. Thread-safe. Events wait in a queue, which credit limits, until a thread that
+ * has left the loop delivers them to the listener: one thread at a time, in order.
+ */
+final class EmbeddedSubscription implements Feed {
+    private static final Logger LOG = LoggerFactory.getLogger(EmbeddedSubscription.class);
+
+    private sealed interface Item {}
+
+    private record Opened(Value description) implements Item {}
+
+    private record Received(SubscriptionEvent event) implements Item {}
+
+    private record Ended(Optional<SynapClientException> reason) implements Item {}
+
+    private final EmbeddedTransport transport;
+    private final String name;
+    private final Listener listener;
+    private final CompletableFuture<Void> end = new CompletableFuture<>();
+
+    // Guarded by this.
+    private final ArrayDeque<Item> items = new ArrayDeque<>();
+    private boolean delivering;
+    private boolean over;
+
+    EmbeddedSubscription(EmbeddedTransport transport, String name, Listener listener) {
+        this.transport = transport;
+        this.name = name;
+        this.listener = listener;
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** Whether no events will follow the waiting ones. */
+    synchronized boolean isClosed() {
+        return over;
+    }
+
+    private boolean isOver() {
+        return end.isDone();
+    }
+
+    void opened(Value description) {
+        put(new Opened(description));
+    }
+
+    /** @param event an event that is already encoded */
+    void event(SubscriptionEvent event) {
+        put(new Received(event));
+    }
+
+    void ended(Optional<SynapClientException> reason) {
+        put(new Ended(reason));
+    }
+
+    private synchronized void put(Item item) {
+        if (!over) {
+            over = item instanceof Ended;
+            items.add(item);
+        }
+    }
+
+    /** Delivers the waiting events, unless another thread does. */
+    void deliver() {
+        for (Item next = first(); next != null; next = next()) {
+            try {
+                deliver(next);
+            } catch (Throwable thrown) {
+                LOG.error("a listener of subscription {} threw an exception", name, thrown);
+            }
+        }
+    }
+
+    private synchronized @Nullable Item first() {
+        if (delivering) {
+            return null;
+        }
+        delivering = true;
+        return next();
+    }
+
+    private synchronized @Nullable Item next() {
+        Item next = items.poll();
+        delivering = next != null;
+        return next;
+    }
+
+    private void deliver(Item item) {
+        switch (item) {
+            case Opened(Value description) -> listener.opened(description);
+            case Received(SubscriptionEvent event) -> deliver(WireEvent.read(name, event.proto()));
+            case Ended(Optional<SynapClientException> reason) -> finish(reason);
+        }
+    }
+
+    private void deliver(WireEvent event) {
+        if (isOver()) {
+            return;
+        }
+        if (event.type().equals("end")) {
+            synchronized (this) {
+                over = true;
+            }
+            finish(Optional.of(SynapClientException.ofServer(
+                    event.get("code").text(), event.get("error").text())));
+        } else {
+            listener.event(event);
+        }
+    }
+
+    private void finish(Optional<SynapClientException> reason) {
+        transport.forget(this);
+        try {
+            if (!isOver()) {
+                listener.ended(reason);
+            }
+        } finally {
+            end.complete(null);
+        }
+    }
+
+    @Override
+    public void credit(long more) {
+        transport.credit(this, more);
+    }
+
+    @Override
+    public CompletionStage<Void> close() {
+        transport.unsubscribe(this);
+        return end.copy();
+    }
+}

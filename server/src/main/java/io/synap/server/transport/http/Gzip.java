@@ -1,0 +1,60 @@
+package io.synap.server.transport.http;
+
+import io.vertx.core.buffer.Buffer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.zip.Deflater;
+import java.util.zip.GZIPOutputStream;
+
+/** Compresses replies. Stateless. */
+final class Gzip {
+    private Gzip() {}
+
+    /**
+     * Whether a reply of this size is compressed. A reply with an entity tag is not: its tag names the exact bytes, and a
+     * value may be compressed already.
+     *
+     * @param bytesMin the size from which replies are compressed; 0 for never
+     */
+    static boolean suits(HttpServerExchange exchange, int length, int bytesMin) {
+        if (bytesMin == 0 || length < bytesMin || exchange.version() >= 0 || exchange.isHead()) {
+            return false;
+        }
+        return isAccepted(exchange);
+    }
+
+    static boolean isAccepted(HttpServerExchange exchange) {
+        String accepted = exchange.header(HeaderNames.ACCEPT_ENCODING);
+        return accepted != null && accepts(accepted);
+    }
+
+    private static boolean accepts(String accepted) {
+        for (String coding : accepted.split(",", -1)) {
+            String[] parts = coding.split(";", 2);
+            if (parts[0].strip().equalsIgnoreCase("gzip")) {
+                return parts.length == 1 || !parts[1].replace(" ", "").matches("(?i)q=0(\\.0*)?");
+            }
+        }
+        return false;
+    }
+
+    /** Takes milliseconds for each megabyte, so it must not run on an event loop. */
+    static Buffer compress(Buffer plain) {
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream(plain.length() / 4);
+        try (GZIPOutputStream out = new FastGzip(compressed)) {
+            out.write(plain.getBytes());
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return Buffer.buffer(compressed.toByteArray());
+    }
+
+    /** The fastest level. Higher ones take several times as long and save a few percent more. */
+    private static final class FastGzip extends GZIPOutputStream {
+        FastGzip(ByteArrayOutputStream out) throws IOException {
+            super(out, 8 * 1024);
+            def.setLevel(Deflater.BEST_SPEED);
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.synap.server.transport.http;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.synap.server.core.security.ClientIdentity;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.impl.HttpServerConnection;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * A connection with HTTP/2, which carries several requests at the same time. Each has a stream, which the server treats as
+ * a connection with one request: its client can be another one, and it can end without the others.
+ */
+final class Http2Connection extends HttpConnectionState {
+    private static final long NO_ERROR = 0;
+    private static final long CANCEL = 8;
+
+    private final Set<Stream> streams = new HashSet<>();
+
+    Http2Connection(HttpConnectionState opened, ClientIdentity guest) {
+        super(opened, guest);
+    }
+
+    @Override
+    HttpConnectionState of(HttpServerResponse response, ClientIdentity guest) {
+        return new Stream(response, guest);
+    }
+
+    /** A stream has entered a phase. The connection is idle when all streams have ended. */
+    private void entered(Stream stream, Phase next, long now) {
+        if (next == Phase.IDLE) {
+            streams.remove(stream);
+        } else {
+            streams.add(stream);
+        }
+        if (next != Phase.BUSY) {
+            // Before that, the client of the request may be unknown.
+            listAs(stream);
+        }
+        enter(streams.isEmpty() ? Phase.IDLE : Phase.BUSY, now);
+    }
+
+    @Override
+    void addOverdue(HttpLimits limits, long now, Collection<HttpConnectionState> overdue) {
+        // A client can end a stream whose request has not arrived completely.
+        if (streams.removeIf(Stream::isClosed) && streams.isEmpty()) {
+            enter(Phase.IDLE, now);
+        }
+        if (isOverdue(limits, now)) {
+            overdue.add(this);
+        }
+        streams.forEach(stream -> stream.addOverdue(limits, now, overdue));
+    }
+
+    private final class Stream extends HttpConnectionState {
+        private final HttpServerResponse response;
+
+        Stream(HttpServerResponse response, ClientIdentity guest) {
+            super(Http2Connection.this, guest);
+            this.response = response;
+        }
+
+        boolean isClosed() {
+            return response.closed();
+        }
+
+        @Override
+        void requested(long now) {
+            Http2Connection.this.requested(now);
+            super.requested(now);
+        }
+
+        @Override
+        void enter(Phase next, long now) {
+            super.enter(next, now);
+            entered(this, next, now);
+        }
+
+        @Override
+        void awaitsOthers() {
+            super.awaitsOthers();
+            Http2Connection.this.listAs(this);
+        }
+
+        /** A client takes as much of each reply as it wants, so the rest can stay in memory while it sends other requests. */
+        @Override
+        void replied(Future<Void> sent) {
+            if (!sent.isComplete()) {
+                enter(Phase.SENDING, System.nanoTime());
+                sent.onComplete(taken -> {
+                    if (isIn(Phase.SENDING)) {
+                        enter(Phase.IDLE, System.nanoTime());
+                    }
+                });
+            }
+        }
+
+        @Override
+        void abort(HttpVersion version) {
+            close();
+        }
+
+        @Override
+        void close() {
+            if (refused) {
+                Http2Connection.this.close();
+            } else if (!response.ended()) {
+                var _ = response.reset(CANCEL);
+            } else if (!response.closed()) {
+                // After a complete reply, the client need not send the rest of its request (RFC 9113, section 8.1).
+                // Netty is called directly, because Vert.x does not reset a stream whose reply is still being sent.
+                long code = isIn(Phase.SENDING) ? CANCEL : NO_ERROR;
+                ChannelHandlerContext context = ((HttpServerConnection) connection).channelHandlerContext();
+                var _ = ((Http2ConnectionHandler) context.handler())
+                        .resetStream(context, (int) response.streamId(), code, context.newPromise());
+                context.flush();
+            }
+        }
+    }
+}

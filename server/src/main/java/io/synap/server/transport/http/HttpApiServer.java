@@ -1,0 +1,80 @@
+package io.synap.server.transport.http;
+
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.logging.RequestIdGenerator;
+import io.synap.server.core.socket.SharedEphemeralPorts;
+import io.synap.server.core.tls.ListenerTls;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.lifecycle.family.CommandServices;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The HTTP server: one verticle per event loop, all on one port. Thread-safe.
+ *
+ * <p>Each loop executes the requests that it reads. The loops share only the list of connections.
+ */
+public final class HttpApiServer {
+    /**
+     * Settings and services of the HTTP server.
+     *
+     * @param port 0 for any free port
+     * @param peers for connections to this port of other members of the cluster
+     * @param loops number of event loops
+     * @param origins which web pages may use the server
+     * @param proxies which proxies may name their clients
+     * @param services what commands use
+     * @param calls counts commands
+     * @param requestIds creates the ids of requests
+     * @param live transports of events
+     * @param stallMillis how long a client of events may read nothing; 0 for no limit
+     */
+    public record Setup(
+            String host,
+            int port,
+            ListenerTls tls,
+            PeerTls peers,
+            int loops,
+            OriginGuard origins,
+            TrustedProxies proxies,
+            CommandServices services,
+            HttpLimits limits,
+            HttpMetricsRecorder metrics,
+            CommandMetricsRecorder calls,
+            RequestIdGenerator requestIds,
+            List<SubscriptionTransport.Factory> live,
+            long stallMillis) {}
+
+    private final Vertx vertx;
+    private final String deployment;
+    private final int port;
+
+    private HttpApiServer(Vertx vertx, String deployment, int port) {
+        this.vertx = vertx;
+        this.deployment = deployment;
+        this.port = port;
+    }
+
+    /** Starts to listen. The future fails if the port is in use. */
+    public static Future<HttpApiServer> start(Vertx vertx, Setup setup) {
+        int port = SharedEphemeralPorts.orFree(setup.port());
+        AtomicInteger actualPort = new AtomicInteger();
+        OpenApiRoutes openApi = new OpenApiRoutes();
+        DeploymentOptions options = new DeploymentOptions().setInstances(setup.loops());
+        return vertx.deployVerticle(() -> new HttpVerticle(setup, port, actualPort, openApi), options)
+                .map(deployment -> new HttpApiServer(vertx, deployment, actualPort.get()));
+    }
+
+    /** The port on which the server listens. */
+    public int port() {
+        return port;
+    }
+
+    /** Closes all connections and the port. */
+    public Future<Void> stop() {
+        return vertx.undeploy(deployment);
+    }
+}

@@ -1,0 +1,491 @@
+package io.synap.server.transport.http;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.cluster.forwarding.TcpTunnel;
+import io.synap.server.core.node.LeaderTracker.Server;
+import io.synap.server.core.socket.HttpClientFactory;
+import io.synap.server.core.socket.TcpKeepAlive;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.tracing.RequestSpan;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.NetSocket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Forwards HTTP requests from a follower to its leader, and the responses to the clients. Confined to one event loop.
+ * The follower has matched the route and checked the origin; the leader checks everything else.
+ */
+final class HttpLeaderForwarder {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpLeaderForwarder.class);
+    /** Below the time after which the leader closes an idle connection. */
+    private static final int IDLE_SECONDS_MAX = 5;
+    /** Each group knows where it has sent a shard, so a request follows these moves. */
+    private static final int GROUP_HOPS_MAX = 4;
+
+    /** They are hop-by-hop headers (RFC 9110, section 7.6.1), or are written again. */
+    private static final Set<String> NOT_FORWARDED = Set.of(
+            "connection",
+            "keep-alive",
+            "proxy-connection",
+            "te",
+            "transfer-encoding",
+            "upgrade",
+            "expect",
+            "forwarded",
+            "x-forwarded-for",
+            "x-forwarded-proto",
+            "x-forwarded-host",
+            "x-synap-member",
+            "x-synap-member-again");
+
+    private final Vertx vertx;
+    private final LeaderRouter route;
+    private final PeerTls tls;
+    private final HttpResponseWriter replies;
+    private final int connectionsMax;
+    /** Created when first needed. */
+    private @Nullable HttpClient client;
+
+    HttpLeaderForwarder(Vertx vertx, LeaderRouter route, PeerTls tls, int connectionsMax, HttpResponseWriter replies) {
+        this.vertx = vertx;
+        this.route = route;
+        this.tls = tls;
+        this.replies = replies;
+        this.connectionsMax = connectionsMax;
+    }
+
+    private HttpClient client() {
+        HttpClient present = client;
+        if (present == null) {
+            HttpClientOptions options = new HttpClientOptions()
+                    .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                    .setKeepAliveTimeout(IDLE_SECONDS_MAX)
+                    .setTcpNoDelay(true);
+            TcpKeepAlive.detect(options, 0);
+            // Requests can wait for messages, so each can need a connection of its own.
+            present = HttpClientFactory.create(
+                    vertx,
+                    options,
+                    new PoolOptions().setHttp1MaxSize(connectionsMax).setMaxWaitQueueSize(0));
+            client = present;
+        }
+        return present;
+    }
+
+    /** @param here executes the request on this node, if it leads by now */
+    void forward(HttpServerExchange exchange, Consumer<HttpServerExchange> here) {
+        exchange.request().pause();
+        leave(exchange);
+        route.find(new LeaderRouter.Request() {
+            @Override
+            public void executeHere() {
+                if (!isGone(exchange)) {
+                    exchange.request().resume();
+                    stay(exchange, here);
+                }
+            }
+
+            @Override
+            public void giveUp() {
+                if (!isGone(exchange)) {
+                    refuse(exchange, ErrorCode.NO_LEADER);
+                }
+            }
+
+            @Override
+            public void passOn(Server leader, Runnable again) {
+                if (isGone(exchange)) {
+                    return;
+                }
+                if (leader.ports().http() == 0 || wasForwardedTwice(exchange)) {
+                    again.run();
+                } else if (exchange.opensSocket) {
+                    tunnel(exchange, leader, options(exchange, leader), again);
+                } else {
+                    LeaderRouter.open(
+                            client().request(options(exchange, leader)),
+                            request -> send(exchange, request, leader, () -> pipe(exchange, request)),
+                            HttpClientRequest::reset,
+                            again);
+                }
+            }
+        });
+    }
+
+    /**
+     * Forwards a request whose body was read, or is a stream that nobody has opened, to the group that serves a shard.
+     *
+     * @param here executes the request on this node, if the shard has come back
+     * @return false if it has gone from group to group too often, or if a part of its answer was sent
+     */
+    boolean forward(HttpServerExchange exchange, int shard, Consumer<HttpServerExchange> here) {
+        String passed = Objects.requireNonNullElse(exchange.header(HeaderNames.GROUP_HOPS), "");
+        if (passed.length() >= GROUP_HOPS_MAX || exchange.request().response().headWritten()) {
+            return false;
+        }
+        leave(exchange);
+        route.find(shard, new LeaderRouter.Request() {
+            @Override
+            public void executeHere() {
+                if (exchange.isDeferred()) {
+                    fail(ErrorCode.SHARD_MOVING);
+                } else {
+                    // In a separate task, because the handler may be the caller.
+                    vertx.runOnContext(later -> {
+                        if (!isGone(exchange)) {
+                            stay(exchange, here);
+                        }
+                    });
+                }
+            }
+
+            @Override
+            public void giveUp() {
+                fail(ErrorCode.NO_LEADER);
+            }
+
+            private void fail(ErrorCode code) {
+                if (!isGone(exchange)) {
+                    refuse(exchange, code);
+                }
+            }
+
+            @Override
+            public void passOn(Server leader, Runnable again) {
+                if (!isGone(exchange)) {
+                    RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, passed + "+");
+                    options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
+                    sendToGroup(exchange, leader, options, again);
+                }
+            }
+        });
+        return true;
+    }
+
+    private void sendToGroup(HttpServerExchange exchange, Server leader, RequestOptions options, Runnable again) {
+        if (exchange.opensSocket) {
+            tunnel(exchange, leader, options, again);
+            return;
+        }
+        long here = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
+        options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange) + here));
+        LeaderRouter.open(
+                client().request(options),
+                request -> send(exchange, request, leader, () -> sendBody(exchange, request)),
+                HttpClientRequest::reset,
+                again);
+    }
+
+    private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest to) {
+        if (exchange.takes(HttpRoute.Body.STREAM)) {
+            return pipe(exchange, to);
+        }
+        to.headers().remove(HeaderNames.CONTENT_LENGTH);
+        return exchange.body().length == 0 ? to.send() : to.send(Buffer.buffer(exchange.body()));
+    }
+
+    /** How long a request has waited in other groups. Its client expects the answer when the whole time is over. */
+    static long waitedMillis(HttpServerExchange exchange) {
+        String waited = exchange.connection.isFromMember() ? exchange.header(HeaderNames.WAITED_MILLIS) : null;
+        return waited == null ? 0 : Long.parseLong(waited);
+    }
+
+    private void tunnel(HttpServerExchange exchange, Server leader, RequestOptions options, Runnable again) {
+        route.connect(
+                leader,
+                leader.ports().http(),
+                tls.connection(),
+                socket -> connect(exchange, leader, options, socket),
+                again);
+    }
+
+    private static void leave(HttpServerExchange exchange) {
+        exchange.connection.setForwarded(true);
+        if (exchange.waits()) {
+            // A message must not go to a client that may be gone.
+            exchange.connection.awaitsOthers();
+        }
+    }
+
+    /** This server executes the request after all, so it must end it if the client's permissions change. */
+    private static void stay(HttpServerExchange exchange, Consumer<HttpServerExchange> here) {
+        exchange.connection.setForwarded(false);
+        here.accept(exchange);
+    }
+
+    private boolean isGone(HttpServerExchange exchange) {
+        boolean gone = exchange.request().response().closed();
+        if (gone) {
+            replies.abandon(exchange);
+        }
+        return gone;
+    }
+
+    /** Members can take each other for the leader for a moment. */
+    private static boolean wasForwardedTwice(HttpServerExchange exchange) {
+        return exchange.connection.isFromMember() && exchange.header(HeaderNames.FORWARDED_TWICE) != null;
+    }
+
+    private void refuse(HttpServerExchange exchange, ErrorCode code) {
+        // With HTTP/2, a request that has ended cannot be resumed.
+        if (!exchange.request().isEnded()) {
+            exchange.request().resume();
+        }
+        exchange.fail(code, code.message());
+        replies.send(exchange);
+    }
+
+    private RequestOptions options(HttpServerExchange exchange, Server leader) {
+        HttpServerRequest request = exchange.request();
+        ClientSSLOptions secure = tls.connection();
+        RequestOptions options = new RequestOptions()
+                .setMethod(request.method())
+                .setHost(leader.host())
+                .setPort(leader.ports().http())
+                .setURI(request.uri())
+                .setSsl(secure != null)
+                .setSslOptions(secure);
+        copy(request.headers(), options::addHeader);
+        if (request.authority() != null) {
+            options.putHeader(HeaderNames.HOST, request.authority().toString());
+        }
+        options.addHeader(HeaderNames.VIA, via(request.version()));
+        options.putHeader(HeaderNames.MEMBER, leader.token());
+        options.putHeader(HeaderNames.FORWARDED_FOR, exchange.clientAddress());
+        options.putHeader(HeaderNames.FORWARDED_PROTO, scheme(exchange));
+        TrustedProxies.Sender sender = exchange.connection.sender();
+        if (sender != null && sender.host() != null) {
+            options.putHeader(HeaderNames.FORWARDED_HOST, sender.host());
+        }
+        if (sender == null && replies.recorder != null) {
+            replies.recorder.removeGeoHeaders(options.getHeaders());
+        }
+        options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
+        RequestSpan span = exchange.span();
+        if (span != null) {
+            options.putHeader(HeaderNames.TRACEPARENT, span.traceparent());
+        }
+        if (exchange.connection.isFromMember()) {
+            options.putHeader(HeaderNames.FORWARDED_TWICE, HeaderNames.TRUE);
+        } else {
+            options.getHeaders().remove(HeaderNames.LINK).remove(HeaderNames.WAITED_MILLIS);
+        }
+        if (!hasBody(request)) {
+            options.getHeaders().remove(HeaderNames.CONTENT_LENGTH);
+        }
+        if (exchange.opensSocket) {
+            options.putHeader(HeaderNames.CONNECTION, HeaderNames.UPGRADE);
+            options.putHeader(HeaderNames.UPGRADE, "websocket");
+        }
+        return options;
+    }
+
+    /** A gateway names the version in which it has received a request (RFC 9110, section 7.6.3). */
+    private static String via(HttpVersion received) {
+        return received == HttpVersion.HTTP_2
+                ? "2 synap"
+                : received == HttpVersion.HTTP_1_0 ? "1.0 synap" : "1.1 synap";
+    }
+
+    /** The body of another request would be dropped. */
+    private static boolean hasBody(HttpServerRequest request) {
+        return !request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD);
+    }
+
+    static String scheme(HttpServerExchange exchange) {
+        TrustedProxies.Sender sender = exchange.connection.sender();
+        if (sender != null && sender.scheme() != null) {
+            return sender.scheme();
+        }
+        return exchange.connection.secure ? "https" : "http";
+    }
+
+    private interface Header {
+        void set(String name, String value);
+    }
+
+    private static void copy(MultiMap from, Header to) {
+        // The header Connection names further ones.
+        List<String> named = from.getAll(HeaderNames.CONNECTION).stream()
+                .flatMap(each -> Stream.of(each.split(",", -1)))
+                .map(each -> each.strip().toLowerCase(Locale.ROOT))
+                .toList();
+        for (Map.Entry<String, String> header : from) {
+            String name = header.getKey().toLowerCase(Locale.ROOT);
+            if (!NOT_FORWARDED.contains(name) && !named.contains(name)) {
+                to.set(header.getKey(), header.getValue());
+            }
+        }
+    }
+
+    private void send(
+            HttpServerExchange exchange,
+            HttpClientRequest request,
+            Server leader,
+            Supplier<Future<HttpClientResponse>> sending) {
+        HttpServerRequest from = exchange.request();
+        HttpServerResponse to = from.response();
+        // Without a handler, Vert.x logs each reset as an error.
+        request.exceptionHandler(broken -> LOG.debug("a request to the leader has ended early", broken));
+        if (to.closed()) {
+            var _ = request.reset();
+            replies.abandon(exchange);
+            return;
+        }
+        Runnable end = () -> {
+            var _ = request.reset();
+        };
+        route.add(end, leader);
+        to.closeHandler(closed -> {
+            // With HTTP/2, the stream of a request closes after each reply.
+            if (!to.ended() && route.remove(end)) {
+                var _ = request.reset();
+                replies.abandon(exchange);
+            }
+        });
+        sending.get()
+                .compose(response -> answer(exchange, response))
+                .onComplete(
+                        done -> {
+                            route.remove(end);
+                            if (!from.isEnded()) {
+                                // The leader has refused a part of the body, and would wait for the rest.
+                                var _ = request.reset();
+                            }
+                            replies.forwarded(exchange);
+                        },
+                        lost -> {
+                            boolean wasOpen = route.remove(end);
+                            LOG.debug("the leader has not answered", lost);
+                            // If a write to the client has failed, the rest of the answer would be read and dropped.
+                            end.run();
+                            if (to.closed()) {
+                                if (wasOpen) {
+                                    replies.abandon(exchange);
+                                }
+                            } else if (to.headWritten()) {
+                                // The client sees an incomplete answer.
+                                exchange.connection.abort(from.version());
+                                replies.abandon(exchange);
+                            } else {
+                                // Those of an answer whose body has not arrived.
+                                to.headers().clear();
+                                refuse(
+                                        exchange,
+                                        lost instanceof SynapException own ? own.code() : ErrorCode.LEADER_LOST);
+                            }
+                        });
+    }
+
+    /** Sends the body while it arrives. */
+    private static Future<HttpClientResponse> pipe(HttpServerExchange exchange, HttpClientRequest to) {
+        HttpServerRequest from = exchange.request();
+        HttpKeepAlive.sendContinue(exchange);
+        if (!hasBody(from)) {
+            from.resume();
+            return to.send();
+        }
+        to.setChunked(!to.headers().contains(HeaderNames.CONTENT_LENGTH));
+        // After a last chunk the leader would take a part of the body for the whole.
+        var _ = from.pipe().endOnFailure(false).to(to);
+        Promise<HttpClientResponse> answer = Promise.promise();
+        to.response().onComplete(answer::tryComplete, answer::tryFail);
+        from.exceptionHandler(broken -> {
+            answer.tryFail(new SynapException(ErrorCode.MALFORMED));
+            var _ = to.reset();
+        });
+        return answer.future();
+    }
+
+    /** Completes when the client has the answer. */
+    private static Future<Void> answer(HttpServerExchange exchange, HttpClientResponse from) {
+        HttpServerResponse to = exchange.request().response();
+        if (to.closed()) {
+            return Future.failedFuture("the client has disconnected");
+        }
+        exchange.status(from.statusCode());
+        to.setStatusCode(from.statusCode());
+        copy(from.headers(), to.headers()::add);
+        boolean isWhole = exchange.request().isEnded();
+        if (!isWhole) {
+            // The leader has refused a part of the body. The rest is read and dropped, so that the client can read the
+            // answer.
+            if (exchange.request().version() != HttpVersion.HTTP_2) {
+                to.putHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+            }
+            exchange.request().handler(dropped -> {}).endHandler(ended -> exchange.closeConnection());
+            exchange.request().resume();
+        }
+        boolean hasBody = from.statusCode() != 204 && from.statusCode() != 304;
+        boolean knowsChunks = exchange.request().version() != HttpVersion.HTTP_1_0;
+        if (hasBody && knowsChunks && !to.headers().contains(HeaderNames.CONTENT_LENGTH)) {
+            to.setChunked(true);
+        }
+        if (exchange.waits()) {
+            exchange.connection.watch(exchange.request());
+        }
+        // An answer that breaks off must not end as if it were complete.
+        return from.pipe().endOnFailure(false).to(to);
+    }
+
+    /**
+     * Forwards a whole connection, whose request opens a WebSocket. If the leader refuses it, it closes the connection
+     * after its answer.
+     */
+    private void connect(HttpServerExchange exchange, Server leader, RequestOptions options, NetSocket socket) {
+        if (exchange.request().response().closed()) {
+            var _ = socket.close();
+            return;
+        }
+        exchange.request().resume();
+        exchange.request().response().closeHandler(null);
+        StringBuilder head = new StringBuilder("GET " + exchange.request().uri() + " HTTP/1.1\r\n");
+        options.getHeaders()
+                .forEach((name, value) ->
+                        head.append(name).append(": ").append(value).append("\r\n"));
+        TcpTunnel tunnel = new TcpTunnel(socket);
+        tunnel.send(Unpooled.copiedBuffer(head.append("\r\n"), StandardCharsets.ISO_8859_1));
+        ProtocolUpgrade upgrade = exchange.upgrade();
+        TunnelClientListEntry listed = new TunnelClientListEntry(tunnel, upgrade);
+        Runnable end = tunnel::close;
+        route.add(end, leader);
+        tunnel.onEnd(() -> {
+            route.remove(end);
+            upgrade.closed(listed);
+        });
+        ChannelHandlerContext context = ProtocolUpgrade.prepare(exchange, tunnel);
+        upgrade.complete(exchange, tunnel, new byte[0], listed);
+        tunnel.begin(context, false);
+    }
+}

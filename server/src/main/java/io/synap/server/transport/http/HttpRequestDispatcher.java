@@ -1,0 +1,479 @@
+package io.synap.server.transport.http;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.dispatch.ReplyScheduler;
+import io.synap.server.core.logging.RequestIdGenerator;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.LeaderTracker;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.value.BoundedJsonParser;
+import io.synap.server.core.value.JsonHeapEstimate;
+import io.synap.server.core.value.JsonResultEncoder;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.internal.ContextInternal;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles each request from its route to its reply. Confined to one event loop.
+ *
+ * <p>A request passes these steps: connection, origin and route are checked, the body is read, the handler runs (see
+ * {@link ReplyScheduler}), and the reply waits until what it shows is on disk. Every exception becomes an error reply.
+ */
+final class HttpRequestDispatcher {
+    /** Larger JSON bodies are parsed by a worker thread, because that takes milliseconds. */
+    private static final int PARSED_INLINE_BYTES_MAX = 256 * 1024;
+    /** How long a browser caches what a page may send. */
+    private static final String PREFLIGHT_SECONDS = "7200";
+
+    private final Vertx vertx;
+    private final CommandExecutor commands;
+    private final RouteTable routes;
+    private final RouteTable sockets;
+    private final OriginGuard origins;
+    private final HttpLimits limits;
+    private final HttpConnectionTracker connections;
+    private final RequestIdGenerator requestIds;
+    private final RequestBodyReader.Budget bodies;
+    private final HttpResponseWriter replies;
+    private final DataNode node;
+    private final HttpLeaderForwarder leader;
+    private final JsonResultEncoder out = new JsonResultEncoder(32 * 1024);
+    private final HttpAuthenticator login;
+
+    HttpRequestDispatcher(
+            Vertx vertx,
+            Context context,
+            CommandExecutor commands,
+            RouteTable routes,
+            RouteTable sockets,
+            OriginGuard origins,
+            HttpLimits limits,
+            HttpConnectionTracker connections,
+            RequestIdGenerator requestIds,
+            HttpResponseWriter replies,
+            DataNode node,
+            LeaderRouter route,
+            PeerTls peers) {
+        this.vertx = vertx;
+        this.commands = commands;
+        this.routes = routes;
+        this.sockets = sockets;
+        this.origins = origins;
+        this.limits = limits;
+        this.connections = connections;
+        this.requestIds = requestIds;
+        this.bodies = new RequestBodyReader.Budget(
+                limits.pendingBodyBytesMax(),
+                ((ContextInternal) context).nettyEventLoop(),
+                new EventLoopExecutor(context));
+        this.replies = replies;
+        this.node = node;
+        this.leader = new HttpLeaderForwarder(vertx, route, peers, limits.connectionsMax(), replies);
+        this.login = new HttpAuthenticator(commands.control().authenticator(), new EventLoopExecutor(context));
+    }
+
+    void handle(HttpServerRequest request) {
+        HttpConnectionState connection = connections.of(request);
+        if (connection.isClosing()) {
+            return;
+        }
+        boolean mustWait = PipeliningBackpressure.mustWait(request, connection);
+        HttpServerExchange exchange = open(request, connection);
+        if (mustWait) {
+            PipeliningBackpressure.await(exchange, () -> begin(exchange), () -> replies.abandon(exchange));
+        } else {
+            begin(exchange);
+        }
+    }
+
+    private void begin(HttpServerExchange exchange) {
+        HttpServerRequest request = exchange.request();
+        out.clear();
+        HttpKeepAlive.follow(exchange);
+        if (exchange.connection.isFromMember() && isUpgrade(exchange, request.method())) {
+            // The other member has forwarded the whole connection, so it must not be used again after a refusal.
+            closeWhenSent(exchange);
+        }
+        ErrorCode tooLong = InvalidRequestClassifier.tooLong(request, limits);
+        if (tooLong != null) {
+            exchange.fail(tooLong, tooLong.message());
+            replies.send(exchange);
+            return;
+        }
+        login.identify(exchange, () -> accept(exchange, null), wrong -> accept(exchange, wrong));
+    }
+
+    /** @param refusal why this node does not know the client; null if it does. The leader of a cluster can know it already */
+    private void accept(HttpServerExchange exchange, @Nullable Throwable refusal) {
+        if (exchange.isGone()) {
+            // The client has left during its login. Its body would never end.
+            replies.abandon(exchange);
+            return;
+        }
+        try {
+            if (refusal != null && !node.isBehindLeader()) {
+                ReplyScheduler.fail(exchange, refusal);
+                replies.send(exchange);
+            } else if (!admit(exchange, exchange.request().method())) {
+                replies.send(exchange);
+            } else if (isForLeader(exchange)) {
+                leader.forward(exchange, refusal == null ? this::execute : this::identifyAgain);
+            } else if (refusal != null) {
+                ReplyScheduler.fail(exchange, refusal);
+                replies.send(exchange);
+            } else {
+                execute(exchange);
+            }
+        } catch (RuntimeException wrong) {
+            ReplyScheduler.fail(exchange, wrong);
+            replies.send(exchange);
+        }
+    }
+
+    /** This node leads by now, so that it knows all clients. */
+    private void identifyAgain(HttpServerExchange exchange) {
+        login.identify(exchange, () -> execute(exchange), wrong -> {
+            ReplyScheduler.fail(exchange, wrong);
+            replies.send(exchange);
+        });
+    }
+
+    private boolean isForLeader(HttpServerExchange exchange) {
+        return LeaderForwardingPolicy.isForLeader(
+                node, Objects.requireNonNull(exchange.entry).command(), exchange);
+    }
+
+    /** Executes a request on this node. */
+    private void execute(HttpServerExchange exchange) {
+        try {
+            if (exchange.route().body() == HttpRoute.Body.NONE) {
+                run(exchange);
+            } else if (exchange.takes(HttpRoute.Body.STREAM)) {
+                exchange.body.arrivesAs(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
+                run(exchange);
+            } else {
+                readBody(exchange, exchange.route());
+            }
+        } catch (RuntimeException wrong) {
+            ReplyScheduler.fail(exchange, wrong);
+            replies.send(exchange);
+        }
+    }
+
+    /** A request whose first line or headers are too long or invalid. */
+    void handleInvalid(HttpServerRequest request) {
+        HttpServerExchange exchange = open(request, connections.of(request));
+        out.clear();
+        ErrorCode code = InvalidRequestClassifier.codeOf(request);
+        exchange.fail(code, code.message());
+        exchange.replyHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+        replies.send(exchange);
+        exchange.closeConnection();
+    }
+
+    private HttpServerExchange open(HttpServerRequest request, HttpConnectionState connection) {
+        HttpServerExchange exchange = new HttpServerExchange(this, request, connection, out);
+        commands.trace(exchange);
+        connection.requested(exchange.startNanos());
+        exchange.number = connection.requests();
+        LeaderTracker leadership = node.leadership();
+        connection.fromMember(leadership != null && leadership.isValidToken(request.getHeader(HeaderNames.MEMBER)));
+        exchange.requestId(requestIds.accept(request.getHeader(HeaderNames.REQUEST_ID)));
+        return exchange;
+    }
+
+    /** Finds the route. Returns false if the request was answered without one. */
+    private boolean admit(HttpServerExchange exchange, HttpMethod method) {
+        if (exchange.connection.refused) {
+            exchange.fail(ErrorCode.TOO_MANY_CONNECTIONS, ErrorCode.TOO_MANY_CONNECTIONS.message());
+            closeWhenSent(exchange);
+            return false;
+        }
+        String transfer = exchange.header(HeaderNames.TRANSFER_ENCODING);
+        if (transfer != null && !transfer.equalsIgnoreCase("chunked")) {
+            // The end of the body is unknown, so the bytes after it cannot be trusted.
+            closeWhenSent(exchange);
+            throw new SynapException(ErrorCode.NOT_SUPPORTED, "Transfer-Encoding may be chunked only");
+        }
+        RouteTable.Entry socket =
+                isUpgrade(exchange, method) ? sockets.find(HttpMethod.GET, exchange.path(), exchange.match()) : null;
+        boolean head = method.equals(HttpMethod.HEAD);
+        boolean reading = head || method.equals(HttpMethod.GET);
+        RouteTable.Entry entry = socket != null
+                ? socket
+                : routes.find(head ? HttpMethod.GET : method, exchange.path(), exchange.match());
+        // A connection that is opened by GET and can write counts as a write, especially for pages of other origins.
+        boolean changing =
+                socket != null || !reading || (entry != null && entry.route().changes());
+        exchange.origin = origin(exchange, entry != null && entry.route().isPublic(), changing);
+        if (exchange.origin != null && isPreflight(exchange, method)) {
+            return false;
+        }
+        if (entry == null) {
+            answerUnrouted(exchange, method);
+            return false;
+        }
+        exchange.entry = entry;
+        exchange.counted(entry.command(), entry.commandCounter());
+        exchange.opensSocket = socket != null;
+        if (socket != null) {
+            return true;
+        }
+        HttpRoute route = entry.route();
+        if (head && route.changes()) {
+            exchange.contentType(route.media().getFirst());
+            return false;
+        }
+        if (exchange.request().query() != null && route.dialect() == ApiDialect.REST) {
+            exchange.query().check(route.query());
+        }
+        if (!reading) {
+            checkWrite(exchange, route);
+            if (!route.isPublic()) {
+                exchange.durability = durability(exchange);
+            }
+        }
+        return true;
+    }
+
+    /** Every page may lead to a public route, also with a form, but none may read the answer. */
+    private @Nullable String origin(HttpServerExchange exchange, boolean isPublic, boolean changing) {
+        if (exchange.connection.isFromMember()) {
+            return isPublic ? null : exchange.header(HeaderNames.ORIGIN);
+        }
+        if (isPublic) {
+            var _ = origins.checkHost(exchange.request(), exchange.connection.sender());
+            return null;
+        }
+        return origins.check(exchange.request(), exchange.connection.sender(), !changing);
+    }
+
+    /** Whether a browser asks what a page may send. An allowed page may send anything; that is the answer. */
+    private static boolean isPreflight(HttpServerExchange exchange, HttpMethod method) {
+        String wanted = exchange.header(HeaderNames.REQUEST_METHOD);
+        if (wanted == null || !method.equals(HttpMethod.OPTIONS)) {
+            return false;
+        }
+        exchange.status(204)
+                .replyHeader(HeaderNames.ALLOW_METHODS, wanted)
+                .replyHeader(HeaderNames.MAX_AGE, PREFLIGHT_SECONDS);
+        String headers = exchange.header(HeaderNames.REQUEST_HEADERS);
+        if (headers != null) {
+            exchange.replyHeader(HeaderNames.ALLOW_HEADERS, headers);
+        }
+        return true;
+    }
+
+    private static boolean isUpgrade(HttpServerExchange exchange, HttpMethod method) {
+        String upgrade = exchange.header(HeaderNames.UPGRADE);
+        return upgrade != null
+                && method.equals(HttpMethod.GET)
+                && upgrade.strip().equalsIgnoreCase("websocket");
+    }
+
+    private static void closeWhenSent(HttpServerExchange exchange) {
+        exchange.connection.closing();
+        exchange.request().response().endHandler(sent -> exchange.closeConnection());
+    }
+
+    /** Refuses headers that the server would have to ignore although they change the meaning of the request. */
+    private static void checkWrite(HttpServerExchange exchange, HttpRoute route) {
+        String coding = exchange.header(HeaderNames.CONTENT_ENCODING);
+        if (coding != null
+                && !coding.equalsIgnoreCase("identity")
+                && !route.body().isOpaque()) {
+            throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "a body must not have a Content-Encoding");
+        }
+        if (exchange.header(HeaderNames.CONTENT_RANGE) != null) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "Content-Range is not supported; send the whole body");
+        }
+        boolean conditional =
+                exchange.header(HeaderNames.IF_MATCH) != null || exchange.header(HeaderNames.IF_NONE_MATCH) != null;
+        if (conditional && !route.conditional()) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "this route does not support If-Match and If-None-Match; PUT and DELETE do");
+        }
+    }
+
+    private static DurabilityRequirement durability(HttpServerExchange exchange) {
+        QueryString asked = exchange.query();
+        asked = withHeader(asked, DurabilityRequirement.DISK, exchange.header(HeaderNames.DURABILITY));
+        asked = withHeader(asked, DurabilityRequirement.REPLICAS, exchange.header(HeaderNames.REPLICAS));
+        return asked.has(DurabilityRequirement.REPLICAS)
+                ? DurabilityRequirement.of(
+                        withHeader(asked, DurabilityRequirement.TIMEOUT, exchange.header(HeaderNames.REPLICAS_TIMEOUT)))
+                : DurabilityRequirement.of(asked);
+    }
+
+    /** A header counts more than the query. */
+    private static QueryString withHeader(QueryString query, String name, @Nullable String header) {
+        return header == null ? query : query.with(name, header);
+    }
+
+    private void answerUnrouted(HttpServerExchange exchange, HttpMethod method) {
+        if (exchange.path().equals("*") && method.equals(HttpMethod.OPTIONS)) {
+            exchange.status(204);
+            return;
+        }
+        Set<String> methods = routes.methodsAt(exchange.path());
+        if (methods.isEmpty() && sockets.find(HttpMethod.GET, exchange.path(), exchange.match()) != null) {
+            exchange.fail(ErrorCode.UPGRADE_REQUIRED, ErrorCode.UPGRADE_REQUIRED.message());
+            return;
+        }
+        if (methods.isEmpty()) {
+            exchange.fail(ErrorCode.ROUTE_NOT_FOUND, "no route has this path; see /openapi.json");
+            return;
+        }
+        String allow = String.join(", ", methods);
+        if (method.equals(HttpMethod.OPTIONS)) {
+            exchange.status(204);
+        } else {
+            exchange.fail(ErrorCode.METHOD_NOT_ALLOWED, "the path supports " + allow);
+        }
+        exchange.replyHeader(HeaderNames.ALLOW, allow);
+    }
+
+    private void readBody(HttpServerExchange exchange, HttpRoute route) {
+        String type = exchange.header(HeaderNames.CONTENT_TYPE);
+        if (type != null && !route.body().isOpaque()) {
+            boolean json = ContentTypes.isJson(type);
+            if (route.body() == HttpRoute.Body.JSON && !json && !ContentTypes.mayBeJson(type)) {
+                throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "this route requires application/json");
+            }
+            if (json && ContentTypes.hasForeignCharset(type)) {
+                throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "JSON must be in UTF-8");
+            }
+        }
+        exchange.connection.receiving(exchange.startNanos(), () -> bodyOverdue(exchange));
+        RequestBodyReader reader = new RequestBodyReader(
+                exchange,
+                bodies,
+                limits.bodyBytesMax(),
+                isReadAsJson(exchange) ? new JsonHeapEstimate(route.template().endsWith("/command") ? 2 : 1) : null,
+                body -> bodyRead(exchange, body),
+                reason -> {
+                    out.clear();
+                    exchange.fail(reason.code(), String.valueOf(reason.getMessage()));
+                    replies.sendBeforeBodyEnds(exchange);
+                });
+        exchange.body.arrives(reader);
+        reader.start();
+    }
+
+    /** Sends an error to a client whose body does not arrive, unless it has an answer already. */
+    private void bodyOverdue(HttpServerExchange exchange) {
+        if (!exchange.request().response().ended()) {
+            out.clear();
+            exchange.fail(ErrorCode.REQUEST_TIMEOUT, ErrorCode.REQUEST_TIMEOUT.message());
+            replies.sendBeforeBodyEnds(exchange);
+        }
+        exchange.closeConnection();
+    }
+
+    private static boolean isReadAsJson(HttpServerExchange exchange) {
+        return exchange.route().body() == HttpRoute.Body.JSON
+                || (exchange.takes(HttpRoute.Body.RAW)
+                        && exchange.bodyIsJson()
+                        && !exchange.query().flag("raw"));
+    }
+
+    private void bodyRead(HttpServerExchange exchange, byte[] body) {
+        exchange.connection.enter(HttpConnectionState.Phase.BUSY, System.nanoTime());
+        exchange.body.arrived(body);
+        if (body.length <= PARSED_INLINE_BYTES_MAX || !isReadAsJson(exchange)) {
+            run(exchange);
+            return;
+        }
+        vertx.executeBlocking(() -> BoundedJsonParser.read(body), false)
+                .onComplete(
+                        parsed -> {
+                            exchange.body.parsed(parsed);
+                            run(exchange);
+                        },
+                        wrong -> {
+                            out.clear();
+                            ReplyScheduler.fail(exchange, wrong);
+                            replies.send(exchange);
+                        });
+    }
+
+    private void run(HttpServerExchange exchange) {
+        commands.runner().run(exchange);
+    }
+
+    CommandExecutor commands() {
+        return commands;
+    }
+
+    /** Sends a reply when that log position is synced; 0 for immediately. */
+    void send(HttpServerExchange exchange, long position) {
+        ResultTransformingCall call = exchange.rewritten;
+        if (call == null) {
+            sendSynced(exchange, position);
+        } else {
+            call.finish(vertx, () -> sendSynced(exchange, position));
+        }
+    }
+
+    private void sendSynced(HttpServerExchange exchange, long position) {
+        if (position == 0) {
+            reply(exchange);
+            return;
+        }
+        Runnable uncount = replies.prepare(exchange);
+        commands.gate().await(position, () -> {
+            uncount.run();
+            reply(exchange);
+        });
+    }
+
+    private void reply(HttpServerExchange exchange) {
+        if (exchange.body.isArriving()) {
+            replies.sendBeforeBodyEnds(exchange);
+        } else {
+            replies.send(exchange);
+        }
+    }
+
+    /** See {@link HttpLeaderForwarder#forward(HttpServerExchange, int, Consumer)}. */
+    boolean forward(HttpServerExchange exchange, int shard) {
+        return leader.forward(exchange, shard, this::run);
+    }
+
+    ProtocolUpgrade upgrade(HttpServerExchange exchange) {
+        ShardGroupConnector.ForwardedClient forwardedClient = node.leadership() == null
+                ? null
+                : new ShardGroupConnector.ForwardedClient(
+                        HttpLeaderForwarder.scheme(exchange), login.authorization(exchange));
+        return new ProtocolUpgrade(connections, exchange, forwardedClient);
+    }
+
+    HttpResponseWriter replies() {
+        return replies;
+    }
+
+    HttpLimits limits() {
+        return limits;
+    }
+
+    /** Fails the requests that have waited too long for the log, and hands over the records of requests. */
+    void sweep(long now) {
+        commands.runner().sweep(now);
+        if (replies.recorder != null) {
+            replies.recorder.flush();
+        }
+    }
+}

@@ -1,0 +1,388 @@
+package io.synap.server.transport.http;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.internal.PlatformDependent;
+import io.synap.server.core.dispatch.PendingReply;
+import io.synap.server.core.logging.LogContext;
+import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.quota.ClientRateLimiter;
+import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.lifecycle.extension.AccessRecordWriter;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
+import java.lang.ref.Cleaner;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes replies to the connection and counts them. Confined to one event loop. */
+final class HttpResponseWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpResponseWriter.class);
+
+    private static final Cleaner CLEANER = Cleaner.create();
+
+    /** The long replies of the process that clients have not read. All transports fail if the direct memory is used up. */
+    static final ConnectionBufferBudget UNREAD = new ConnectionBufferBudget(PlatformDependent.maxDirectMemory() / 3);
+
+    /** RFC 9110, section 5.6.7: the day has two digits, unlike in Java's own format. */
+    private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
+                    "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.US)
+            .withZone(ZoneOffset.UTC);
+
+    private final Context context;
+    private final int gzipBytesMin;
+    private final HttpMetricsRecorder.RouteCounter unrouted;
+
+    /** Null if the server does not record its requests. */
+    final @Nullable HttpAccessRecorder recorder;
+
+    private CharSequence date = "";
+    private long dateSeconds;
+
+    /** @param gzipBytesMin the size from which replies are compressed; 0 for never */
+    HttpResponseWriter(
+            Context context, int gzipBytesMin, HttpMetricsRecorder metrics, @Nullable AccessRecordWriter records) {
+        this.recorder = records == null ? null : new HttpAccessRecorder(records);
+        this.context = context;
+        this.gzipBytesMin = gzipBytesMin;
+        this.unrouted = metrics.route("ANY", PendingReply.UNKNOWN);
+    }
+
+    /**
+     * Copies the reply out of the shared buffer, so that it can wait while others are written. It may wait for ever, if a cluster
+     * refuses what it is about, so the memory of the request is released before.
+     *
+     * @return to be run before it is sent
+     */
+    Runnable prepare(HttpServerExchange exchange) {
+        exchange.body.release();
+        if (exchange.largeBody == null && exchange.prepared == null) {
+            exchange.prepared = exchange.out().toBuffer();
+        }
+        int length = exchange.prepared == null ? 0 : exchange.prepared.length();
+        if (length <= PendingReply.LONG_BYTES) {
+            return () -> {};
+        }
+        UNREAD.changed(length);
+        return CLEANER.register(exchange, () -> UNREAD.changed(-length))::clean;
+    }
+
+    void send(HttpServerExchange exchange) {
+        HttpServerResponse response = exchange.request().response();
+        if (response.closed() || response.ended()) {
+            abandon(exchange);
+            return;
+        }
+        if (exchange.streamedBytes >= 0) {
+            endStream(exchange, response);
+            return;
+        }
+
+        putHead(exchange, response);
+        LargeValueBody large = exchange.largeBody;
+        if (large != null) {
+            sendLarge(exchange, large, response);
+            return;
+        }
+        Buffer body = exchange.prepared;
+        if (body == null) {
+            body = exchange.out().toBuffer();
+        }
+        // Compression is slower than reading, so bodies can pile up; without memory for that they are sent as they are.
+        if (Gzip.suits(exchange, body.length(), gzipBytesMin)
+                && RequestHeapBudget.OF_PROCESS.takeMore(heldBytes(body))) {
+            sendCompressed(exchange, body, response);
+        } else {
+            end(exchange, body, response);
+        }
+    }
+
+    /** Sends a piece of a body, the first with the head. Completes when the operating system has it. {@link #send} sends the last. */
+    Future<Void> sendChunk(HttpServerExchange exchange, Buffer piece) {
+        HttpServerResponse response = exchange.request().response();
+        if (exchange.streamedBytes < 0) {
+            exchange.streamedBytes = 0;
+            putHead(exchange, response);
+            response.setChunked(true).putHeader(HeaderNames.NGINX_BUFFERING, "no");
+        }
+        exchange.streamedBytes += piece.length();
+        return response.write(piece);
+    }
+
+    /** The client has the status already, so a failure is counted with its own, and the response stays incomplete. */
+    private void endStream(HttpServerExchange exchange, HttpServerResponse response) {
+        if (exchange.hasFailed()) {
+            exchange.connection.abort(exchange.request().version());
+            done(exchange, 0);
+        } else {
+            end(exchange, exchange.prepared == null ? exchange.out().toBuffer() : exchange.prepared, response);
+        }
+    }
+
+    /** The heap of a body, and of the output from which it was copied. */
+    private static long heldBytes(Buffer body) {
+        return 3L * body.length();
+    }
+
+    private void sendCompressed(HttpServerExchange exchange, Buffer plain, HttpServerResponse response) {
+        context.executeBlocking(() -> Gzip.compress(plain), false)
+                .andThen(_ -> RequestHeapBudget.OF_PROCESS.release(heldBytes(plain)))
+                .onComplete(
+                        compressed -> {
+                            if (response.closed()) {
+                                abandon(exchange);
+                                return;
+                            }
+                            response.putHeader(HeaderNames.CONTENT_ENCODING, HeaderNames.GZIP);
+                            response.putHeader(HeaderNames.VARY, HeaderNames.BY_ORIGIN_AND_ENCODING);
+                            end(exchange, compressed, response);
+                        },
+                        broken -> {
+                            LOG.error("a reply could not be compressed", broken);
+                            end(exchange, plain, response);
+                        });
+    }
+
+    private void end(HttpServerExchange exchange, Buffer body, HttpServerResponse response) {
+        boolean head = exchange.request().method().equals(HttpMethod.HEAD);
+        // The length must be that of GET (RFC 9110, section 8.6). It is not known if HEAD executes nothing.
+        if (head && mayHaveBody(exchange.status()) && (body.length() > 0 || exchange.version() >= 0)) {
+            response.putHeader(HeaderNames.CONTENT_LENGTH, Integer.toString(body.length()));
+        }
+        boolean hasBody = !head && mayHaveBody(exchange.status());
+        Future<Void> sent = hasBody ? response.end(body) : response.end();
+        int length = body.length();
+        if (length > PendingReply.LONG_BYTES) {
+            UNREAD.changed(length);
+            var _ = sent.onComplete(_ -> UNREAD.changed(-length));
+        }
+        done(exchange, head ? 0 : body.length());
+        exchange.connection.replied(sent);
+    }
+
+    /** Prepares a response whose body another class writes. It is counted immediately, because it may never end. */
+    HttpServerResponse begin(HttpServerExchange exchange) {
+        HttpServerResponse response = exchange.request().response();
+        putHead(exchange, response);
+        response.setChunked(true);
+        done(exchange, 0);
+        exchange.connection.live(exchange.route().template());
+        return response;
+    }
+
+    /** Sends an error while the body is still arriving. The connection closes after the body. */
+    void sendBeforeBodyEnds(HttpServerExchange exchange) {
+        exchange.connection.closing();
+        send(exchange);
+        exchange.connection.enter(HttpConnectionState.Phase.BODY, System.nanoTime());
+    }
+
+    /** The client has disconnected. */
+    void abandon(HttpServerExchange exchange) {
+        LargeValueBody large = exchange.largeBody;
+        if (large != null) {
+            large.close();
+        }
+        done(exchange, 0);
+    }
+
+    /** The leader of the cluster has answered, and the client has the answer. */
+    void forwarded(HttpServerExchange exchange) {
+        done(exchange, 0);
+    }
+
+    /** Another protocol uses the connection. */
+    void upgraded(HttpServerExchange exchange) {
+        done(exchange, 0);
+    }
+
+    private void sendLarge(HttpServerExchange exchange, LargeValueBody large, HttpServerResponse response) {
+        if (exchange.request().method().equals(HttpMethod.HEAD)) {
+            if (large.form() == LargeValueBody.Form.BYTES) {
+                response.putHeader(
+                        HeaderNames.CONTENT_LENGTH,
+                        Integer.toString(large.value().length()));
+            }
+            large.close();
+            response.end();
+            done(exchange, 0);
+            return;
+        }
+        exchange.connection.enter(HttpConnectionState.Phase.SENDING, System.nanoTime());
+        new LargeValueSender(large, response, context, exchange.connection, sent -> done(exchange, sent)).start();
+    }
+
+    private void putHead(HttpServerExchange exchange, HttpServerResponse response) {
+        int status = exchange.status();
+        if (status != HttpResponseStatus.OK.code()) {
+            response.setStatusCode(status);
+        }
+        MultiMap headers = response.headers();
+        // The response has none of these headers yet. Vert.x adds a header faster than it sets one.
+        if (mayHaveBody(status)) {
+            headers.add(HeaderNames.CONTENT_TYPE, exchange.contentType());
+            addPolicies(exchange, headers);
+        }
+        headers.add(HeaderNames.SNIFF, HeaderNames.NO_SNIFF);
+        headers.add(HeaderNames.REQUEST_ID, exchange.requestId());
+        headers.add(HeaderNames.DATE, date());
+        long version = exchange.version();
+        headers.add(HeaderNames.CACHE_CONTROL, version < 0 ? HeaderNames.NO_STORE : HeaderNames.NO_CACHE);
+        headers.add(HeaderNames.VARY, version < 0 ? HeaderNames.BY_ORIGIN : HeaderNames.BY_TYPE_AND_ORIGIN);
+        if (version >= 0) {
+            String number = Long.toString(version);
+            headers.add(HeaderNames.VERSION, number);
+            headers.add(HeaderNames.ETAG, '"' + number + exchange.form + '"');
+        }
+        if (exchange.connection.secure && !OriginGuard.isLoopback(exchange.request())) {
+            headers.add(HeaderNames.STRICT_TRANSPORT, HeaderNames.ONE_YEAR);
+        }
+        String origin = exchange.origin;
+        if (origin != null) {
+            headers.set(HeaderNames.ALLOW_ORIGIN, origin);
+            headers.set(HeaderNames.ALLOW_CREDENTIALS, HeaderNames.TRUE);
+            headers.set(HeaderNames.EXPOSE_HEADERS, HeaderNames.EXPOSED);
+        }
+        @Nullable List<CharSequence> more = exchange.headers();
+        if (more != null) {
+            for (int i = 0; i < more.size(); i += 2) {
+                headers.set(more.get(i), more.get(i + 1));
+            }
+        }
+        HttpKeepAlive.beforeReply(exchange);
+        if (exchange.connection.isClosing()) {
+            headers.set(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+        }
+        if (exchange.request().version() == HttpVersion.HTTP_2) {
+            // They are about the connection, which HTTP/2 manages itself (RFC 9113, section 8.2.2).
+            headers.remove(HeaderNames.CONNECTION);
+            headers.remove(HeaderNames.UPGRADE);
+        }
+        addLimits(exchange, headers);
+    }
+
+    private static void addLimits(HttpServerExchange exchange, MultiMap headers) {
+        if (exchange.retrySeconds() > 0) {
+            headers.set(HeaderNames.RETRY_AFTER, Long.toString(exchange.retrySeconds()));
+        }
+        ClientRateLimiter quota = exchange.who().quota();
+        if (quota != null) {
+            headers.set(HeaderNames.RATE_LIMIT_POLICY, quota.policyHeader(exchange.requestClass()));
+            headers.set(HeaderNames.RATE_LIMIT, quota.stateHeader(exchange.requestClass()));
+            if (exchange.status() == HttpResponseStatus.TOO_MANY_REQUESTS.code()) {
+                // Another limit can have refused the request, with a longer wait.
+                long other = Long.parseLong(Objects.requireNonNullElse(headers.get(HeaderNames.RETRY_AFTER), "0"));
+                headers.set(HeaderNames.RETRY_AFTER, Long.toString(Math.max(other, quota.retrySeconds())));
+            }
+        }
+    }
+
+    /** What browsers and search engines may do with the answer. */
+    private static void addPolicies(HttpServerExchange exchange, MultiMap headers) {
+        boolean isPublic = exchange.entry != null && exchange.route().isPublic();
+        if (isPublic) {
+            headers.add(HeaderNames.ROBOTS, HeaderNames.NO_INDEX);
+            headers.add(HeaderNames.FRAME_OPTIONS, HeaderNames.DENY);
+        }
+        if (isPublic || isShown(exchange)) {
+            headers.add(HeaderNames.CONTENT_POLICY, HeaderNames.NOTHING);
+            headers.add(HeaderNames.REFERRER_POLICY, HeaderNames.NO_REFERRER);
+            headers.add(HeaderNames.PERMISSIONS_POLICY, HeaderNames.NO_PERMISSIONS);
+        }
+    }
+
+    /** Whether a browser will show the answer as a page or in a frame. Programs would pay for headers that they ignore. */
+    static boolean isShown(HttpServerExchange exchange) {
+        String accepted = exchange.request().getHeader(HeaderNames.ACCEPT);
+        return accepted != null && accepted.contains("text/html");
+    }
+
+    /** The time in the format of HTTP, formatted once per second. */
+    private CharSequence date() {
+        long millis = System.currentTimeMillis();
+        if (millis / 1_000 != dateSeconds) {
+            dateSeconds = millis / 1_000;
+            date = HttpHeaders.createOptimized(HTTP_DATE.format(Instant.ofEpochMilli(millis)));
+        }
+        return date;
+    }
+
+    private static boolean mayHaveBody(int status) {
+        return status != 204 && status != 304;
+    }
+
+    /**
+     * Logs a request. Of the path only the template, because the variable parts are names that clients have chosen.
+     */
+    private static void log(HttpServerExchange exchange, long nanos) {
+        RouteTable.Entry entry = exchange.entry;
+        try (var _ = LogContext.of(exchange)) {
+            LOG.atDebug()
+                    .addKeyValue(
+                            "method",
+                            entry == null ? "" : entry.route().method().name())
+                    .addKeyValue(
+                            "path",
+                            entry == null ? PendingReply.UNKNOWN : entry.route().template())
+                    .addKeyValue("command", exchange.commandName())
+                    .addKeyValue("status", exchange.status())
+                    .addKeyValue("failed", exchange.hasFailed())
+                    .addKeyValue("micros", nanos / 1_000)
+                    .log("answered");
+        }
+    }
+
+    /** Ends the span of a request that has its reply, or whose client has disconnected. */
+    static void endSpan(HttpServerExchange exchange) {
+        RequestSpan span = exchange.span();
+        if (span != null) {
+            RouteTable.Entry entry = exchange.entry;
+            HttpMethod method = exchange.request().method();
+            int status = exchange.status();
+            boolean replied = exchange.request().response().headWritten() || status == 101;
+            span.command(exchange.commandName());
+            span.http(
+                    HttpMethod.values().contains(method) ? method.name() : "",
+                    entry == null ? "" : entry.route().template(),
+                    replied ? status : 0);
+            span.end();
+        }
+    }
+
+    private void done(HttpServerExchange exchange, long lastBytes) {
+        long responseBytes = Math.max(0, exchange.streamedBytes) + lastBytes;
+        long now = System.nanoTime();
+        long nanos = now - exchange.startNanos();
+        if (recorder != null) {
+            recorder.done(exchange, nanos, exchange.body.size(), responseBytes);
+        }
+        exchange.body.release();
+        exchange.connection.answered(exchange.number, now);
+        RouteTable.Entry entry = exchange.entry;
+        endSpan(exchange);
+        int requestBytes = exchange.body.size();
+        if (LOG.isDebugEnabled()) {
+            log(exchange, nanos);
+        }
+        if (entry == null) {
+            unrouted.done(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
+            return;
+        }
+        entry.counter().done(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
+        exchange.count(nanos);
+    }
+}

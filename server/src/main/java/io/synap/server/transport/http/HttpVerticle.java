@@ -1,0 +1,149 @@
+package io.synap.server.transport.http;
+
+import io.netty.channel.EventLoop;
+import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.socket.TcpKeepAlive;
+import io.synap.server.lifecycle.family.CommandFamilies;
+import io.synap.server.lifecycle.family.CommandServices;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.http.Http2Settings;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.tracing.TracingPolicy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The verticle of the HTTP server on one event loop. Confined to it. */
+final class HttpVerticle extends VerticleBase {
+    private static final long SWEEP_MILLIS = 250;
+    /** Requests that a client can send at the same time on one connection with HTTP/2. */
+    private static final int STREAMS_MAX = 100;
+    /** What a client can send of one body before the server has read it. It limits the speed of distant clients. */
+    private static final int WINDOW_BYTES = 512 * 1024;
+
+    private final HttpApiServer.Setup setup;
+    private final int port;
+    private final AtomicInteger actualPort;
+    private final OpenApiRoutes openApi;
+    private List<SubscriptionTransport> live = List.of();
+
+    HttpVerticle(HttpApiServer.Setup setup, int port, AtomicInteger actualPort, OpenApiRoutes openApi) {
+        this.setup = setup;
+        this.port = port;
+        this.actualPort = actualPort;
+        this.openApi = openApi;
+    }
+
+    @Override
+    public Future<?> start() {
+        HttpLimits limits = setup.limits();
+        EventLoopExecutor loop = new EventLoopExecutor(context);
+        EventLoop timers = ((ContextInternal) context).nettyEventLoop();
+        CommandServices services = setup.services();
+        CommandExecutor commands = new CommandExecutor(
+                services.node(), services.control(), services.limits(), setup.calls(), timers, loop);
+        CommandFamilies families = new CommandFamilies(commands, services, setup.calls());
+        HttpConnectionTracker connections = new HttpConnectionTracker(
+                services.clients(), services.control().authenticator(), loop, limits, setup.proxies(), setup.metrics());
+        LeaderRouter route = new LeaderRouter(services.node(), vertx, context);
+        ShardGroupConnector groups = new ShardGroupConnector(vertx, route, setup.peers(), limits.connectionsMax());
+        SubscriptionTransport.Loop own =
+                new SubscriptionTransport.Loop(vertx, timers, loop, services.node(), commands, groups);
+        live = setup.live().stream().map(factory -> factory.on(own)).toList();
+        List<HttpRoute> routes = HttpRoutes.of(commands, families);
+        List<HttpRoute> upgrades = new ArrayList<>();
+        for (SubscriptionTransport each : live) {
+            routes = each.joinedWith(routes, families.livePaths());
+            upgrades.addAll(each.upgrades(families.livePaths()));
+        }
+        routes = openApi.joinedWith(routes, services.admin().version());
+        HttpResponseWriter replies = new HttpResponseWriter(
+                context, limits.gzipBytesMin(), setup.metrics(), services.logs().accessRecords());
+        HttpRequestDispatcher dispatcher = new HttpRequestDispatcher(
+                vertx,
+                context,
+                commands,
+                new RouteTable(routes, commands, setup.metrics()),
+                new RouteTable(upgrades, commands, setup.metrics()),
+                setup.origins(),
+                limits,
+                connections,
+                setup.requestIds(),
+                replies,
+                services.node(),
+                route,
+                setup.peers());
+        vertx.setPeriodic(SWEEP_MILLIS, timer -> {
+            long now = System.nanoTime();
+            connections.sweep(now);
+            dispatcher.sweep(now);
+            live.forEach(each -> each.sweep(now));
+            var _ = services.rooms().presence().sweep();
+        });
+        HttpServerOptions options = options(setup);
+        setup.tls().secure(options);
+        if (options.isSsl()) {
+            offerHttp2(options, limits);
+        }
+        HttpServer server = vertx.createHttpServer(options)
+                .connectionHandler(connections::opened)
+                .requestHandler(dispatcher::handle)
+                .invalidRequestHandler(dispatcher::handleInvalid);
+        return server.listen(port, setup.host()).onSuccess(bound -> {
+            actualPort.set(bound.actualPort());
+            setup.tls().keepCurrent((changed, force) -> server.updateSSLOptions(changed.setUseAlpn(true), force));
+        });
+    }
+
+    /** Tells the clients of subscriptions that the server stops. Other connections close with the verticle. */
+    @Override
+    public Future<?> stop() {
+        return Future.join(live.stream().map(SubscriptionTransport::stop).toList());
+    }
+
+    /** A client chooses the protocol during the TLS handshake. WebSockets are opened with HTTP/1.1. */
+    private static void offerHttp2(HttpServerOptions options, HttpLimits limits) {
+        options.setUseAlpn(true);
+        // Vert.x answers 501 to every other version, also without ALPN. By default nginx speaks HTTP/1.0 to a server
+        // behind it.
+        options.setAlpnVersions(List.of(HttpVersion.HTTP_2, HttpVersion.HTTP_1_1, HttpVersion.HTTP_1_0));
+        options.setInitialSettings(new Http2Settings()
+                .setMaxConcurrentStreams(STREAMS_MAX)
+                .setInitialWindowSize(WINDOW_BYTES)
+                // Twice the limits, so that InvalidRequestClassifier can refuse a request before Netty does.
+                .setMaxHeaderListSize(2L * (limits.headerBytesMax() + limits.uriBytesMax())));
+        options.setHttp2ConnectionWindowSize(2 * WINDOW_BYTES);
+        // From the server's last byte of the handshake to the client's first frame; HttpConnectionTracker limits the
+        // time after it.
+        options.setWriteIdleTimeout((int) limits.headerTimeoutMillis());
+    }
+
+    /** Features that the server does not use are off, because each request would pay for them. */
+    private static HttpServerOptions options(HttpApiServer.Setup setup) {
+        HttpLimits limits = setup.limits();
+        HttpServerOptions options = new HttpServerOptions();
+        options.setMaxHeaderSize(limits.headerBytesMax());
+        options.setMaxInitialLineLength(limits.uriBytesMax());
+        options.setCompressionSupported(false);
+        options.setDecompressionSupported(false);
+        options.setHttp2ClearTextEnabled(false);
+        options.setHandle100ContinueAutomatically(false);
+        options.setTracingPolicy(TracingPolicy.IGNORE);
+        options.setStrictThreadMode(true);
+        options.setTcpNoDelay(true);
+        options.setSslHandshakeTimeout(limits.headerTimeoutMillis()).setSslHandshakeTimeoutUnit(TimeUnit.MILLISECONDS);
+        TcpKeepAlive.detect(options, setup.stallMillis());
+        // WebSockets have handlers of their own; those of Vert.x would cost memory for each connection.
+        options.setPerMessageWebSocketCompressionSupported(false);
+        options.setPerFrameWebSocketCompressionSupported(false);
+        options.setIdleTimeout(0);
+        options.setIdleTimeoutUnit(TimeUnit.MILLISECONDS);
+        return options;
+    }
+}

@@ -1,0 +1,90 @@
+package io.synap.server.transport.http;
+
+import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.core.value.LargeJsonWriter;
+import io.synap.server.core.value.LargeValueBody;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerResponse;
+import java.util.function.LongConsumer;
+
+/**
+ * Sends one large value in slices, as fast as the client reads. Confined to its event loop. At most a few slices are in
+ * memory.
+ */
+final class LargeValueSender {
+    /** Slices that are written or checked in one turn of the event loop. */
+    private static final int SLICES_PER_TURN = 16;
+
+    private final LargeValueBody body;
+    private final LargeJsonWriter slices;
+    private final HttpServerResponse response;
+    private final Context context;
+    private final HttpConnectionState connection;
+    private final LongConsumer done;
+    private final JsonResultEncoder out = new JsonResultEncoder(64 * 1024);
+    private boolean ended;
+
+    LargeValueSender(
+            LargeValueBody body,
+            HttpServerResponse response,
+            Context context,
+            HttpConnectionState connection,
+            LongConsumer done) {
+        this.body = body;
+        this.slices = new LargeJsonWriter(body);
+        this.response = response;
+        this.context = context;
+        this.connection = connection;
+        this.done = done;
+    }
+
+    void start() {
+        response.closeHandler(closed -> finish());
+        response.exceptionHandler(broken -> finish());
+        if (body.form() == LargeValueBody.Form.BYTES) {
+            response.putHeader(
+                    HeaderNames.CONTENT_LENGTH, Integer.toString(body.value().length()));
+        } else {
+            response.setChunked(true);
+        }
+        pump();
+    }
+
+    private void pump() {
+        for (int i = 0; i < SLICES_PER_TURN; i++) {
+            if (response.writeQueueFull()) {
+                response.drainHandler(drained -> ifOpen(this::pump));
+                return;
+            }
+            out.clear();
+            if (slices.next(out)) {
+                Future<Void> sent = response.end(out.toBuffer());
+                finish();
+                connection.replied(sent);
+                return;
+            }
+            if (out.size() == 0) {
+                // The value is still being checked for UTF-8, which takes several turns.
+                break;
+            }
+            connection.enter(HttpConnectionState.Phase.SENDING, System.nanoTime());
+            response.write(out.toBuffer());
+        }
+        context.runOnContext(next -> ifOpen(this::pump));
+    }
+
+    private void ifOpen(Runnable next) {
+        if (!ended) {
+            next.run();
+        }
+    }
+
+    private void finish() {
+        if (!ended) {
+            ended = true;
+            body.close();
+            done.accept(slices.written());
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.synap.server.transport.http;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the OpenAPI document of all routes, written at its first request, and the page that shows it. Thread-safe: the event loops of a server have the same routes, and share the document. */
+final class OpenApiRoutes {
+    private static final StaticFiles REFERENCE = new StaticFiles("reference", StaticFiles.OWN_FILES_ONLY);
+
+    private @Nullable CompletableFuture<StaticResponseBody> document;
+
+    /** These routes, and those of the document. */
+    List<HttpRoute> joinedWith(List<HttpRoute> others, String version) {
+        List<HttpRoute> all = new ArrayList<>(others);
+        List<HttpRoute> own = new ArrayList<>();
+        for (String path : List.of("/openapi.json", "/doc")) {
+            own.add(HttpRoute.get(
+                            path, exchange -> exchange.await(document(all, version), body -> body.answer(exchange)))
+                    .command("server.openapi", "This document.")
+                    .answersAs("application/vnd.oai.openapi+json")
+                    .withPreconditions());
+        }
+        own.forEach(route -> all.addAll(List.of(route, route.at(CompatibilityRoutes.PREFIX + route.template()))));
+        all.addAll(REFERENCE.routes("/reference", "A page that shows this document, and sends requests."));
+        all.add(REFERENCE.page(CompatibilityRoutes.PREFIX + "/reference", "The same as /reference."));
+        return all;
+    }
+
+    private synchronized CompletableFuture<StaticResponseBody> document(List<HttpRoute> routes, String version) {
+        if (document == null) {
+            document = CompletableFuture.supplyAsync(
+                    () -> new StaticResponseBody(HeaderNames.OPEN_API, OpenApiGenerator.document(routes, version)));
+        }
+        return document;
+    }
+}

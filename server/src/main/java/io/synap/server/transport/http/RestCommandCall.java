@@ -1,0 +1,85 @@
+package io.synap.server.transport.http;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.data.completion.OperationRequester;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** A command that arrived at a REST route. */
+final class RestCommandCall extends HttpCommandCall {
+    /** @param first the position of the command's first name among the variable parts */
+    RestCommandCall(HttpServerExchange exchange, int first) {
+        super(exchange, first);
+    }
+
+    @Override
+    public ApiDialect dialect() {
+        return exchange.dialect();
+    }
+
+    @Override
+    public JsonObjectReader payload() {
+        return exchange.fields();
+    }
+
+    @Override
+    public RequestParameters arguments() {
+        return exchange.takes(HttpRoute.Body.NONE) ? exchange.query() : payload();
+    }
+
+    @Override
+    public JsonResultEncoder out() {
+        return exchange.out();
+    }
+
+    @Override
+    public void stream(LargeValueBody large) {
+        exchange.stream(large);
+    }
+
+    @Override
+    public void defer(IncrementalReply slice) {
+        exchange.defer(slice);
+    }
+
+    @Override
+    public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
+        exchange.poll(kind, names, waitMillis, poll);
+    }
+
+    @Override
+    public <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
+        exchange.await(stage, reply);
+    }
+
+    @Override
+    public OperationRequester requester() {
+        return exchange.requester();
+    }
+
+    @Override
+    public void created(boolean created) {
+        exchange.status(created ? 201 : 200);
+    }
+
+    @Override
+    public void version(long version) {
+        if (dialect() == ApiDialect.REST) {
+            exchange.version(version);
+        }
+    }
+
+    @Override
+    public void absent(String message) {
+        exchange.missed();
+        out().beginObject().name("error").text(message).endObject();
+    }
+}

@@ -1,0 +1,128 @@
+package io.synap.server.transport.http;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.dispatch.ReplyScheduler;
+import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.value.JsonHeapEstimate;
+import io.synap.server.core.value.JsonResultEncoder;
+import io.vertx.core.Vertx;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * A command whose result is transformed into another reply format. Confined to its event loop, except for
+ * {@link #rewrite}.
+ *
+ * <p>The command runs and waits like any other. A worker thread then turns its result into the reply, which is sent
+ * when the result is as durable as required.
+ */
+public abstract class ResultTransformingCall extends HttpCommandCall {
+    private static final RequestHeapBudget MEMORY = RequestHeapBudget.OF_PROCESS;
+
+    private static final int UNCOUNTED_BYTES = 2048;
+
+    /** Larger results of one event loop take turns. Many parsed ones at once outlive collections, which then stop all threads. */
+    private static final int PARALLEL_BYTES_MAX = 128 * 1024;
+
+    private boolean failed;
+
+    protected ResultTransformingCall(HttpServerExchange exchange) {
+        super(exchange, 0);
+    }
+
+    /** Turns the command's result into the body of the reply. Called on a worker thread. */
+    protected abstract byte[] rewrite(byte[] result);
+
+    /** Writes the reply for an error into the exchange. */
+    protected abstract void writeError(ErrorCode code, String detail);
+
+    /** The result and every error of the exchange pass this call from here on. */
+    protected final void answerExchange() {
+        exchange.rewritten = this;
+    }
+
+    /** The scheme and the host by which the client has reached the server, for links. */
+    protected final String serverUrl() {
+        return LogRoutes.origin(exchange);
+    }
+
+    final void fail(ErrorCode code, String detail) {
+        failed = true;
+        writeError(code, detail);
+    }
+
+    /** @param send runs on the event loop when the exchange has its reply */
+    final void finish(Vertx vertx, Runnable send) {
+        if (failed) {
+            send.run();
+            return;
+        }
+        byte[] result = exchange.out().toArray();
+        // The result of a write is never refused, because it can contain a delivery.
+        boolean isCounted = result.length > UNCOUNTED_BYTES
+                && !CommandCatalogue.get(exchange.commandName()).writes();
+        long waiting = isCounted ? result.length : 0;
+        if (waiting > 0 && !MEMORY.take(waiting)) {
+            ReplyScheduler.fail(exchange, MEMORY.exhausted());
+            send.run();
+            return;
+        }
+        exchange.out().clear();
+        exchange.detach();
+        vertx.executeBlocking(() -> waiting == 0 ? rewrite(result) : rewriteLarge(result), waiting > PARALLEL_BYTES_MAX)
+                .onComplete(body -> {
+                    MEMORY.release(waiting);
+                    if (body.succeeded()) {
+                        exchange.out().raw(body.result());
+                    } else {
+                        ReplyScheduler.fail(exchange, body.cause());
+                    }
+                    send.run();
+                });
+    }
+
+    /** Parsed JSON can need many times the heap of its text. */
+    private byte[] rewriteLarge(byte[] result) {
+        long heap = JsonHeapEstimate.bytesOf(result);
+        if (!MEMORY.take(heap)) {
+            throw heap > MEMORY.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : MEMORY.exhausted();
+        }
+        try {
+            return rewrite(result);
+        } finally {
+            MEMORY.release(heap);
+        }
+    }
+
+    @Override
+    public final JsonResultEncoder out() {
+        return exchange.out();
+    }
+
+    @Override
+    public final void defer(IncrementalReply slice) {
+        exchange.defer(slice);
+    }
+
+    @Override
+    public final void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
+        exchange.poll(kind, names, waitMillis, poll);
+    }
+
+    @Override
+    public final <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
+        exchange.await(stage, reply);
+    }
+
+    @Override
+    public final void absent(String message) {
+        exchange.missed();
+        out().nullValue();
+    }
+}

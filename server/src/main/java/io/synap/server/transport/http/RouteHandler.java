@@ -1,0 +1,26 @@
+package io.synap.server.transport.http;
+
+import io.synap.server.core.dispatch.CommandHandler;
+
+/**
+ * Answers the requests of one route, on the event loop that read them: writes the reply into the exchange, throws an
+ * exception, or defers. It may be called again from the start if the log had no capacity, so it checks for space before
+ * it changes anything.
+ */
+public interface RouteHandler {
+    void handle(HttpServerExchange exchange);
+
+    /** Executes a command. Its arguments are in the path, the query or the body. */
+    static RouteHandler to(CommandHandler handler) {
+        return to(handler, 0);
+    }
+
+    /**
+     * As {@link #to(CommandHandler)}.
+     *
+     * @param first the position of the command's first name among the variable parts of the path
+     */
+    static RouteHandler to(CommandHandler handler, int first) {
+        return exchange -> handler.handle(new RestCommandCall(exchange, first));
+    }
+}

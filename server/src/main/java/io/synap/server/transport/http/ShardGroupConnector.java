@@ -1,0 +1,98 @@
+package io.synap.server.transport.http;
+
+import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.core.hook.HookSession;
+import io.synap.server.core.node.LeaderTracker.Server;
+import io.synap.server.core.socket.TcpKeepAlive;
+import io.synap.server.core.tls.PeerTls;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.WebSocket;
+import io.vertx.core.http.WebSocketClient;
+import io.vertx.core.http.WebSocketClientOptions;
+import io.vertx.core.http.WebSocketConnectOptions;
+import io.vertx.core.net.ClientSSLOptions;
+import org.jspecify.annotations.Nullable;
+
+/** Opens WebSockets to the leaders of other shard groups, on behalf of clients. Confined to one event loop. */
+public final class ShardGroupConnector {
+
+    /** Replies and events have their limits in the group that sends them. */
+    private static final int FRAME_BYTES_MAX = 1 << 30;
+
+    /**
+     * What another group must know about a client.
+     *
+     * @param authorization its credentials, as in the header of that name; null if it has sent none
+     */
+    record ForwardedClient(String scheme, @Nullable String authorization) {
+        @Override
+        public String toString() {
+            return "a client over " + scheme;
+        }
+    }
+
+    private final Vertx vertx;
+    private final LeaderRouter route;
+    private final PeerTls tls;
+    private final int connectionsMax;
+
+    /** Created when first needed. */
+    private @Nullable WebSocketClient client;
+
+    ShardGroupConnector(Vertx vertx, LeaderRouter route, PeerTls tls, int connectionsMax) {
+        this.vertx = vertx;
+        this.route = route;
+        this.tls = tls;
+        this.connectionsMax = connectionsMax;
+    }
+
+    /** Whether a request comes from {@link #open} on another server. */
+    public static boolean isLink(HttpServerExchange exchange) {
+        return exchange.connection.isFromMember() && exchange.header(HeaderNames.LINK) != null;
+    }
+
+    public LeaderRouter route() {
+        return route;
+    }
+
+    /** @param withCredentials whether to send those with which the client has connected */
+    public Future<WebSocket> open(Server leader, ProtocolUpgrade from, String subprotocol, boolean withCredentials) {
+        ClientSSLOptions secure = tls.connection();
+        WebSocketConnectOptions options = new WebSocketConnectOptions()
+                .setHost(leader.host())
+                .setPort(leader.ports().http())
+                .setURI("/ws")
+                .setSsl(secure != null)
+                .setSslOptions(secure)
+                .setAllowOriginHeader(false)
+                .addSubProtocol(subprotocol);
+        HookSession hookSession = from.hookSession();
+        options.putHeader(HeaderNames.LINK, hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader());
+        options.putHeader(HeaderNames.MEMBER, leader.token());
+        options.putHeader(HeaderNames.FORWARDED_FOR, from.client().host());
+        ForwardedClient forwardedClient = from.forwardedClient();
+        if (forwardedClient != null) {
+            options.putHeader(HeaderNames.FORWARDED_PROTO, forwardedClient.scheme());
+            if (withCredentials && forwardedClient.authorization() != null) {
+                options.putHeader(HeaderNames.AUTHORIZATION, forwardedClient.authorization());
+            }
+        }
+        return client().connect(options);
+    }
+
+    private WebSocketClient client() {
+        WebSocketClient present = client;
+        if (present == null) {
+            WebSocketClientOptions options = new WebSocketClientOptions()
+                    .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                    .setMaxConnections(connectionsMax)
+                    .setMaxFrameSize(FRAME_BYTES_MAX)
+                    .setTcpNoDelay(true);
+            TcpKeepAlive.detect(options, 0);
+            present = vertx.createWebSocketClient(options);
+            client = present;
+        }
+        return present;
+    }
+}

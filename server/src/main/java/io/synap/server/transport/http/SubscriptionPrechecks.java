@@ -1,0 +1,65 @@
+package io.synap.server.transport.http;
+
+import io.synap.protocol.HashSlots;
+import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.hook.HookClient;
+import io.synap.server.core.hook.HookSession;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
+import java.util.Objects;
+
+/** The checks before an HTTP request becomes a subscription. Stateless. */
+public final class SubscriptionPrechecks {
+    private SubscriptionPrechecks() {}
+
+    /** @throws io.synap.server.core.node.ShardNotServedException so that the whole connection goes to the group that serves the path's shard */
+    public static void ensureServed(HttpServerExchange exchange, SubscriptionRoute path) {
+        ShardAccessor access = exchange.dispatcher.commands().access();
+        if (!access.groups().servesAll()) {
+            access.ensureServed(shard(exchange, path));
+        }
+    }
+
+    /** A shard of a path's subscription, as a set; none if it needs none. */
+    private static long shard(HttpServerExchange exchange, SubscriptionRoute path) {
+        long needed = path.source().shards(exchange.query());
+        if (needed != 0 || exchange.pathParameters() == 0) {
+            return Long.lowestOneBit(needed);
+        }
+        NativeByteString name = new NativeByteString();
+        exchange.path(0, name);
+        return 1L << HashSlots.shardOf(name.toArray());
+    }
+
+    /** Whether the connect hook decides about the client. */
+    public static boolean needsHook(HttpServerExchange exchange) {
+        HookClient hookClient = exchange.dispatcher.commands().hookClient();
+        return hookClient != null
+                && hookClient.settings().onConnect()
+                && !exchange.identity().hasAccount();
+    }
+
+    /**
+     * Starts the hook session of a request for server-sent events, and calls the connect hook as
+     * {@link HookNamespaceAuthorizer#connect} does.
+     */
+    public static void connect(HttpServerExchange exchange, SubscriptionRoute path) {
+        HookClient hookClient = exchange.dispatcher.commands().hookClient();
+        if (hookClient == null) {
+            return;
+        }
+        if (exchange.hookSession() == null) {
+            exchange.hookSession(HookSession.of(
+                    hookClient,
+                    "sse",
+                    exchange.clientAddress(),
+                    exchange.request().headers()::getAll));
+        }
+        if (needsHook(exchange)) {
+            ensureServed(exchange, path);
+            HookNamespaceAuthorizer.connect(exchange, Objects.requireNonNull(exchange.hookSession()));
+            exchange.identity(exchange.who().identity());
+        }
+    }
+}

@@ -1,0 +1,223 @@
+package io.synap.server.transport.mcp;
+
+import static io.synap.server.transport.mcp.McpTool.Hint.DESTRUCTIVE;
+import static io.synap.server.transport.mcp.McpTool.Hint.IDEMPOTENT;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.server.core.value.JsonObjectReader;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The MCP tools for keys, queues and rooms. Immutable. */
+final class McpDataTools {
+    private static final String OFFSET = "The first byte to return, from next_offset.";
+    private static final String TEXT = "Text, which can be JSON.";
+    private static final String BYTES = "Binary data, instead of the text.";
+    private static final String RECEIPT = "From queue_receive.";
+    private static final String REPEAT = "Repeat the call with";
+
+    private static final McpTool KEY_GET = key(
+                    "key_get", "kv.get", "Returns the value and the version of a key. A long value comes in parts.")
+            .takes("offset?:integer", OFFSET)
+            .sending((payload, _) -> payload.put("version", true))
+            .showing(McpDataPresenters::key);
+
+    private static final McpTool QUEUE_STATS = queue(
+                    "queue_stats", "queue.stats", "Counts the messages of a queue by state.")
+            .showing(McpDataPresenters::stats);
+
+    private static final McpTool ROOM_READ = limited(
+                    room(
+                                    "room_read",
+                                    "stream.read",
+                                    "Returns a page of a room's events and removes none. Long data is cut;"
+                                            + " room_get_event returns all of it.")
+                            .takes(
+                                    "from?:string",
+                                    "first, last, an offset such as next_from, or a time such as 2026-01-31T12:00:00Z.")
+                            .takes(
+                                    "reverse?:boolean",
+                                    "Reads from newer to older events, by default from the last one."),
+                    1)
+            .showing(McpDataPresenters::events);
+
+    static final List<McpTool> ALL = Stream.of(keys(), queues(), deliveries(), rooms())
+            .flatMap(List::stream)
+            .toList();
+
+    static final List<McpResource> RESOURCES = List.of(
+            new McpResource("synap://keys/{key}", "key", "The value of a key.", KEY_GET),
+            new McpResource("synap://queues/{queue}", "queue", "The figures of a queue.", QUEUE_STATS),
+            new McpResource("synap://rooms/{room}", "room", "The events of a room.", ROOM_READ));
+
+    private McpDataTools() {}
+
+    private static List<McpTool> keys() {
+        return List.of(
+                paged(
+                                McpTool.of("key_list", "kv.scan", "Lists the names of keys, in no particular order.")
+                                        .takes("pattern?:string", "A glob pattern such as user:*."),
+                                2)
+                        .showing((result, input) ->
+                                McpDataPresenters.list("keys", result.path("keys"), result.path("cursor"), input)),
+                KEY_GET,
+                key(
+                                "key_set",
+                                "kv.set",
+                                "Sets a key, and replaces its value and its expiry if it exists. The result's written"
+                                        + " is false if nx has found the key.")
+                        .takes("value?:any", TEXT)
+                        .takes("value_base64?:string", BYTES)
+                        .takes("ttl?:integer", "Seconds until the key expires. By default it never does.")
+                        .takes("nx?:boolean", "Sets the key only if it does not exist.")
+                        .takes("if_version?:integer", "Sets the key only if it has this version, from key_get.")
+                        .sending((payload, _) -> dropUnused(payload, "value", "value_base64"))
+                        .hinting(DESTRUCTIVE, IDEMPOTENT),
+                key("key_delete", "kv.del", "Removes a key.")
+                        .takes("if_version?:integer", "Removes the key only if it has this version, from key_get.")
+                        .hinting(DESTRUCTIVE, IDEMPOTENT));
+    }
+
+    private static List<McpTool> queues() {
+        return List.of(
+                paged(McpTool.of("queue_list", "queue.list", "Lists the names of queues."), 2)
+                        .showing(McpDataPresenters::queues),
+                queue("queue_create", "queue.create", "Creates a queue with the default settings.")
+                        .sending((payload, _) -> payload.put("nx", true))
+                        .hinting(IDEMPOTENT),
+                QUEUE_STATS,
+                paged(
+                                queue(
+                                        "queue_messages",
+                                        "queue.messages",
+                                        "Lists the messages of a queue with the first 200 bytes of each. It receives"
+                                                + " none."),
+                                1)
+                        .sending((payload, _) -> payload.put("preview", true))
+                        .showing((result, input) -> page("messages", result, input)),
+                queue(
+                                "queue_get_message",
+                                "queue.peek",
+                                "Returns one message without receiving it. A long payload comes in parts.")
+                        .takes("message_id:string", "From queue_messages or queue_receive.")
+                        .takes("offset?:integer", OFFSET)
+                        .showing((result, input) -> McpDataPresenters.value(result, "payload", input, REPEAT)),
+                queue("queue_publish", "queue.publish", "Adds a message to a queue.")
+                        .takes("payload?:any", TEXT)
+                        .takes("payload_base64?:string", BYTES)
+                        .takes("priority?:integer", "From 0 to 9. A higher one is delivered first.")
+                        .takes("delay_ms?:integer", "Milliseconds until the message can be received.")
+                        .takes("dedup_id?:string", "A second message with this id is dropped, so that a retry is safe.")
+                        .sending((payload, _) -> dropUnused(payload, "payload", "payload_base64"))
+                        .sending((payload, _) -> asText(payload)));
+    }
+
+    private static List<McpTool> deliveries() {
+        return List.of(
+                queue(
+                                "queue_receive",
+                                "queue.receive",
+                                "Receives the next message under a lease, which hides it from other consumers. Call"
+                                        + " queue_ack when its work is done; otherwise it is delivered again. To only"
+                                        + " look, use queue_messages.")
+                        .takes("lease_ms?:integer", "Milliseconds of the lease. By default the queue's setting.")
+                        .takes("wait_ms?:integer", "Milliseconds to wait for a message. By default 0.")
+                        .sending((payload, _) -> payload.put("consumer", "mcp"))
+                        .showing(McpDataPresenters::delivery),
+                queue("queue_ack", "queue.ack", "Acknowledges a received message, which removes it from the queue.")
+                        .takes("receipt:string", RECEIPT)
+                        .hinting(DESTRUCTIVE, IDEMPOTENT),
+                queue(
+                                "queue_release",
+                                "queue.nack",
+                                "Returns a received message to the queue. The delivery does not count as an attempt.")
+                        .takes("receipt:string", RECEIPT)
+                        .sending((payload, _) -> payload.put("release", true))
+                        .hinting(IDEMPOTENT));
+    }
+
+    private static List<McpTool> rooms() {
+        return List.of(
+                paged(
+                                McpTool.of(
+                                                "room_list",
+                                                "stream.rooms",
+                                                "Lists rooms, which are streams of events, with their lengths.")
+                                        .takes("prefix?:string", "The start of their names."),
+                                1)
+                        .showing((result, input) -> page("rooms", result, input)),
+                room("room_create", "stream.create", "Creates a room with the default settings.")
+                        .hinting(IDEMPOTENT),
+                ROOM_READ,
+                room("room_get_event", "stream.get", "Returns one event. Long data comes in parts.")
+                        .takes("event_offset:integer", "The offset of the event in its room, from room_read.")
+                        .takes("offset?:integer", OFFSET)
+                        .sending((payload, _) -> payload.set("offset", payload.remove("event_offset")))
+                        .showing((result, input) -> McpDataPresenters.value(result, "data", input, REPEAT)),
+                room("room_publish", "stream.publish", "Appends an event to a room.")
+                        .takes("event:string", "The type of the event, such as order.created.")
+                        .takes("data?:object", "The data of the event.")
+                        .takes("text?:string", "Text, instead of data.")
+                        .takes("data_base64?:string", "Binary data, instead of data.")
+                        .sending((payload, _) -> dropUnused(payload, "data", "text", "data_base64"))
+                        .sending((payload, _) -> textAsData(payload)));
+    }
+
+    private static McpTool key(String name, String command, String description) {
+        return McpTool.of(name, command, description)
+                .takes("key:string", "The name of the key.")
+                .showing(McpDataPresenters::outcome);
+    }
+
+    private static McpTool queue(String name, String command, String description) {
+        return McpTool.of(name, command, description)
+                .takes("queue:string", "The name of the queue.")
+                .showing(McpDataPresenters::outcome);
+    }
+
+    private static McpTool room(String name, String command, String description) {
+        return McpTool.of(name, command, description)
+                .takes("room:string", "The name of the room.")
+                .showing(McpDataPresenters::outcome);
+    }
+
+    private static McpTool paged(McpTool tool, int factor) {
+        return limited(tool, factor).takes("cursor?:string", "From the page before.");
+    }
+
+    /** @param factor 2 if the rows are only names, of which a tier holds more */
+    private static McpTool limited(McpTool tool, int factor) {
+        return tool.takes("limit?:integer", "Most rows. The tier limits them too.")
+                .sending((payload, input) -> {
+                    long most = (long) factor * input.tier().rowsMax();
+                    payload.put("limit", Math.min(most, payload.path("limit").asLong(most)));
+                });
+    }
+
+    private static ObjectNode page(String name, JsonNode result, McpToolInput input) {
+        return McpDataPresenters.list(name, result.path("data"), result.at("/metadata/cursor"), input);
+    }
+
+    /** An empty text or object is a value, unless one of its alternatives is given. */
+    private static void dropUnused(ObjectNode payload, String name, String... alternatives) {
+        JsonNode value = payload.path(name);
+        boolean isEmpty = value.isObject() ? value.isEmpty() : "".equals(value.textValue());
+        if (isEmpty && Stream.of(alternatives).anyMatch(payload::has)) {
+            payload.remove(name);
+        }
+    }
+
+    private static void textAsData(ObjectNode payload) {
+        if (payload.has("text") && payload.replace("data", payload.remove("text")) != null) {
+            throw JsonObjectReader.invalid("'data' and 'text' exclude each other");
+        }
+    }
+
+    /** The command would read an array of small numbers as bytes. */
+    private static void asText(ObjectNode payload) {
+        if (payload.path("payload").isArray()) {
+            payload.put("payload", payload.path("payload").toString());
+        }
+    }
+}

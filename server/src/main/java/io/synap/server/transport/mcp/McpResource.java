@@ -1,0 +1,63 @@
+package io.synap.server.transport.mcp;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An MCP resource: the result of a read-only tool under a URI. Immutable.
+ *
+ * @param template a URI in which whole segments such as {@code {project}} are arguments of the tool. A client can add
+ *     the tool's other arguments as a query
+ */
+record McpResource(String template, String name, String description, McpTool tool) {
+    static final int URI_CHARS_MAX = 8192;
+
+    boolean isTemplate() {
+        return template.contains("{");
+    }
+
+    ObjectNode definition() {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put(isTemplate() ? "uriTemplate" : "uri", isTemplate() ? template + "{?tier}" : template)
+                .put("name", name)
+                .put("description", description);
+    }
+
+    /** The arguments in a URI; null if it is the URI of another resource. */
+    @Nullable
+    ObjectNode arguments(String uri) {
+        String[] pathAndQuery = uri.split("\\?", 2);
+        String[] given = pathAndQuery[0].split("/", -1);
+        String[] own = template.split("/", -1);
+        if (given.length != own.length) {
+            return null;
+        }
+        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
+        for (String pair : pathAndQuery.length == 1 ? new String[0] : pathAndQuery[1].split("&", -1)) {
+            String[] parts = pair.split("=", 2);
+            if (parts.length == 2) {
+                arguments.put(decoded(parts[0]), decoded(parts[1]));
+            }
+        }
+        for (int i = 0; i < own.length; i++) {
+            if (own[i].startsWith("{")) {
+                arguments.put(own[i].substring(1, own[i].length() - 1), decoded(given[i]));
+            } else if (!own[i].equals(given[i])) {
+                return null;
+            }
+        }
+        return arguments;
+    }
+
+    private static String decoded(String part) {
+        try {
+            return URLDecoder.decode(part.replace("+", "%2B"), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException malformed) {
+            throw JsonRpcRequest.invalid("the URI has a % without two hexadecimal digits after it");
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package io.synap.server.transport.mcp;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandSpec;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/**
+ * A tool: one command of the catalogue, with the arguments that a model sees and the way in which its result is shown. Immutable.
+ *
+ * <p>The command decides who may use the tool, how it counts in a quota, and whether it is read-only. Every tool takes {@code
+ * tier}; the command gets it if it takes it too.
+ *
+ * @param name letters and underscores, which all assistants accept
+ * @param payload changes a copy of the arguments into the payload of the command. It runs on the event loop
+ * @param presenter turns the command's result into what the model reads, within the budget of the tier. It runs on a worker
+ *     thread, and throws a {@code SynapException} for an error
+ */
+record McpTool(
+        String name,
+        CommandSpec command,
+        String description,
+        List<McpToolArgument> arguments,
+        Set<Hint> hints,
+        BiConsumer<ObjectNode, McpToolInput> payload,
+        BiFunction<JsonNode, McpToolInput, ObjectNode> presenter) {
+
+    /** What a client should know before it lets a model call the tool. */
+    enum Hint {
+        /** It can overwrite or remove data. */
+        DESTRUCTIVE,
+        /** A second call with the same arguments changes nothing more. */
+        IDEMPOTENT,
+        /** It can send data to another system, such as a provider of a model. */
+        OPEN_WORLD
+    }
+
+    /** A tool that passes its arguments on. A command that takes {@code tier} fits its result itself. */
+    static McpTool of(String name, String command, String description) {
+        CommandSpec spec = CommandCatalogue.get(command);
+        boolean fitsItself = spec.takes().names().contains(McpToolArgument.TIER.name());
+        return new McpTool(
+                name,
+                spec,
+                description,
+                List.of(McpToolArgument.TIER),
+                Set.of(),
+                (_, _) -> {},
+                (result, input) -> fitsItself ? (ObjectNode) result : input.portion((ObjectNode) result));
+    }
+
+    /** @param field {@code name:type}, or {@code name?:type} if it is optional; see {@link McpToolArgument} for the types */
+    McpTool takes(String field, String about, String... choices) {
+        List<McpToolArgument> all = Stream.concat(
+                        arguments.stream().limit(arguments.size() - 1L),
+                        Stream.of(McpToolArgument.of(field, about, choices), McpToolArgument.TIER))
+                .toList();
+        return new McpTool(name, command, description, all, hints, payload, presenter);
+    }
+
+    McpTool hinting(Hint... all) {
+        return new McpTool(name, command, description, arguments, Set.of(all), payload, presenter);
+    }
+
+    McpTool sending(BiConsumer<ObjectNode, McpToolInput> change) {
+        return new McpTool(name, command, description, arguments, hints, payload.andThen(change), presenter);
+    }
+
+    McpTool showing(BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
+        return new McpTool(name, command, description, arguments, hints, payload, show);
+    }
+
+    /** Its entry in {@code tools/list}. */
+    ObjectNode definition() {
+        ObjectNode tool =
+                JsonNodeFactory.instance.objectNode().put("name", name).put("description", description);
+        ObjectNode schema = tool.putObject("inputSchema").put("type", "object");
+        ObjectNode properties = schema.putObject("properties");
+        ArrayNode required = schema.put("additionalProperties", false).putArray("required");
+        for (McpToolArgument each : arguments) {
+            properties.set(each.name(), each.schema());
+            if (each.required()) {
+                required.add(each.name());
+            }
+        }
+        tool.putObject("annotations")
+                .put("readOnlyHint", !command.writes())
+                .put("destructiveHint", hints.contains(Hint.DESTRUCTIVE))
+                .put("idempotentHint", !command.writes() || hints.contains(Hint.IDEMPOTENT))
+                .put("openWorldHint", hints.contains(Hint.OPEN_WORLD));
+        return tool;
+    }
+}

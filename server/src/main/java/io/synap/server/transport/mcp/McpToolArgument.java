@@ -1,0 +1,109 @@
+package io.synap.server.transport.mcp;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.LongNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.synap.analysis.tokenbudget.DetailTier;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.value.JsonObjectReader;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/**
+ * An argument of an MCP tool. Immutable.
+ *
+ * @param type that of JSON Schema. An {@code array} holds strings. {@code any} is declared as a string, and also takes
+ *     what a client has parsed because it looks like JSON
+ * @param choices the allowed strings; empty for all
+ */
+record McpToolArgument(String name, String type, boolean required, String description, List<String> choices) {
+    static final McpToolArgument TIER = new McpToolArgument(
+            "tier",
+            "string",
+            false,
+            "Most tokens in the result: minimal %d, standard %d (default), full %d."
+                    .formatted(
+                            DetailTier.MINIMAL.tokensMax(),
+                            DetailTier.STANDARD.tokensMax(),
+                            DetailTier.FULL.tokensMax()),
+            DetailTier.TEXTS);
+
+    /** The numbers for which 0 is no valid value. */
+    private static final Set<String> POSITIVE = Set.of("limit", "ttl", "lease_ms", "lag_ms");
+
+    static McpToolArgument of(String field, String description, String... choices) {
+        FieldSchema.Field parsed = FieldSchema.of(field).fields().getFirst();
+        return new McpToolArgument(parsed.name(), parsed.type(), parsed.required(), description, List.of(choices));
+    }
+
+    /** Several providers of models refuse a schema without exactly one type, or an array without {@code items}. */
+    ObjectNode schema() {
+        ObjectNode schema = JsonNodeFactory.instance.objectNode().put("type", type.equals("any") ? "string" : type);
+        if (type.equals("array")) {
+            schema.putObject("items").put("type", "string");
+        }
+        choices.forEach(each -> schema.withArrayProperty("enum").add(each));
+        return schema.put("description", description);
+    }
+
+    /** Models and proxies send null, an empty string or 0 for an argument that they do not use. */
+    boolean isAbsent(JsonNode given) {
+        boolean isUnused = !required
+                && !type.equals("any")
+                && given.isTextual()
+                && given.textValue().isEmpty();
+        boolean isZero = POSITIVE.contains(name) && given.asText().matches("0(\\.0)?");
+        return given.isMissingNode() || given.isNull() || isUnused || isZero;
+    }
+
+    /**
+     * Checks a value. Models and URIs send numbers, flags, arrays and objects as strings, ids as numbers and choices in capitals, so
+     * these are converted.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    JsonNode checked(JsonNode given) {
+        String text = choices.isEmpty() ? given.asText() : given.asText().toLowerCase(Locale.ROOT);
+        JsonNode value = switch (type) {
+            case "integer" ->
+                text.matches("-?\\d{1,18}(\\.0)?") ? LongNode.valueOf(Long.parseLong(text.replace(".0", ""))) : given;
+            case "boolean" -> text.matches("true|false") ? BooleanNode.valueOf(text.equals("true")) : given;
+            case "string" -> given.isIntegralNumber() || given.isTextual() ? TextNode.valueOf(text) : given;
+            case "array", "object" -> given.isTextual() ? parsed(given) : given;
+            default -> given;
+        };
+        boolean valid = switch (type) {
+            case "string" -> value.isTextual() && (choices.isEmpty() || choices.contains(text));
+            case "integer" -> value.isIntegralNumber() && value.canConvertToLong();
+            case "number" -> value.isNumber();
+            case "boolean" -> value.isBoolean();
+            case "array" -> value.isArray();
+            case "object" -> value.isObject();
+            default -> true;
+        };
+        if (!valid) {
+            throw JsonObjectReader.invalid(
+                    "'" + name + "' must be " + (choices.isEmpty() ? "of the type " + type : "one of " + choices));
+        }
+        return value;
+    }
+
+    /** The JSON in a string; the string itself if it has none. */
+    private static JsonNode parsed(JsonNode text) {
+        try {
+            return McpToolCall.RESULTS
+                    .reader()
+                    .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                    .readTree(text.textValue());
+        } catch (JsonProcessingException other) {
+            return text;
+        }
+    }
+}

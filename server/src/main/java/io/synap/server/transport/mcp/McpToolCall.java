@@ -1,0 +1,203 @@
+package io.synap.server.transport.mcp;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.tokenbudget.DetailTier;
+import io.synap.analysis.tokenbudget.LlmTokenEstimator;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.ResultTransformingCall;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.stream.Collectors;
+
+/** One call of a tool, or one read of its resource. Confined to its event loop, except for {@link #rewrite}. */
+final class McpToolCall extends ResultTransformingCall {
+    private static final String META = "io.synap/";
+    private static final int ERROR_TOKENS_MAX = 500;
+
+    /** More than any tier shows of a page, unless it cuts the rows. */
+    private static final int PAGE_BYTES_MAX = 256 * 1024;
+
+    /** It reads all that clients can store, and keeps the digits of numbers. */
+    static final ObjectMapper RESULTS = JsonMapper.builder(JsonFactory.builder()
+                    .streamReadConstraints(StreamReadConstraints.builder()
+                            .maxNameLength(Integer.MAX_VALUE)
+                            .maxStringLength(Integer.MAX_VALUE)
+                            .build())
+                    .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                    .build())
+            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+            .build();
+
+    private final JsonRpcRequest request;
+    private final McpTool tool;
+    private final McpMetricsRecorder metrics;
+    private McpToolInput input;
+    private JsonObjectReader payload = JsonObjectReader.of(null);
+
+    McpToolCall(
+            HttpServerExchange exchange,
+            JsonRpcRequest request,
+            McpTool tool,
+            McpMetricsRecorder metrics,
+            McpSettings settings) {
+        super(exchange);
+        this.request = request;
+        this.tool = tool;
+        this.metrics = metrics;
+        String url = settings.publicUrl().isEmpty() ? serverUrl() : settings.publicUrl();
+        this.input = new McpToolInput(object(), DetailTier.STANDARD, url, settings.redaction());
+    }
+
+    /** Every error from here on becomes a result of the tool, so that the model reads it. */
+    void start(CommandExecutor commands, JsonNode given) {
+        answerExchange();
+        ObjectNode arguments = checked(given);
+        JsonNode tier = arguments.remove(McpToolArgument.TIER.name());
+        input = new McpToolInput(
+                arguments,
+                tier == null ? DetailTier.STANDARD : DetailTier.of(tier.asText()),
+                input.serverUrl(),
+                input.redaction());
+        ObjectNode sent = object().setAll(arguments);
+        if (tool.command().takes().names().contains(McpToolArgument.TIER.name())) {
+            sent.put(McpToolArgument.TIER.name(), input.tier().text());
+        }
+        tool.payload().accept(sent, input);
+        payload = JsonObjectReader.of(sent);
+        commands.execute(exchange, tool.command().name(), null, this);
+    }
+
+    private ObjectNode checked(JsonNode given) {
+        JsonObjectReader.of(given)
+                .only(tool.arguments().stream().map(McpToolArgument::name).collect(Collectors.toSet()));
+        ObjectNode arguments = object();
+        for (McpToolArgument each : tool.arguments()) {
+            JsonNode value = given.path(each.name());
+            if (!each.isAbsent(value)) {
+                arguments.set(each.name(), each.checked(value));
+            } else if (each.required()) {
+                throw JsonObjectReader.invalid("'" + each.name() + "' is missing: " + each.description());
+            }
+        }
+        return arguments;
+    }
+
+    @Override
+    public JsonObjectReader payload() {
+        return payload;
+    }
+
+    @Override
+    public int pageBytesMax() {
+        return PAGE_BYTES_MAX;
+    }
+
+    /** Copies only the part of a large value that the result can show; see {@link McpValueChunk}. */
+    @Override
+    public void stream(LargeValueBody large) {
+        try {
+            int length = large.value().length();
+            int from = Math.clamp(input.arguments().path("offset").asLong(), 0, length);
+            int count = Math.min(length - from, McpValueChunk.bytesMax(input.tier()));
+            NativeByteString part = new NativeByteString();
+            large.value().copy(from, count, part.reserve(count));
+            large.frame().before(out(), false);
+            out().base64(part.toArray()).name(McpValueChunk.WHOLE_LENGTH).number(length);
+            large.frame().after(out(), false);
+        } finally {
+            large.close();
+        }
+    }
+
+    @Override
+    protected byte[] rewrite(byte[] result) {
+        ObjectNode shown = tool.presenter().apply(parse(result), input);
+        // Twice, because the digits of the number count too.
+        for (int i = 0; i < 2 && shown.has("tokens"); i++) {
+            shown.put("tokens", LlmTokenEstimator.count(shown.toString()));
+        }
+        String text = shown.toString();
+        if (LlmTokenEstimator.count(text) > input.tier().tokensMax()) {
+            throw JsonObjectReader.invalid(
+                    "the result does not fit into the tier " + input.tier().text() + "; use a higher tier");
+        }
+        return response(text, false);
+    }
+
+    private static JsonNode parse(byte[] result) {
+        try {
+            return RESULTS.readTree(result);
+        } catch (IOException broken) {
+            throw new UncheckedIOException(broken);
+        }
+    }
+
+    @Override
+    protected void writeError(ErrorCode code, String detail) {
+        String hint = code.hint();
+        String text = code.name() + ": " + LlmTokenEstimator.cut(detail, ERROR_TOKENS_MAX)
+                + (hint.isEmpty() ? "" : "\n" + hint);
+        out().raw(isResource() ? resourceError(code, text) : response(text, true));
+    }
+
+    private boolean isResource() {
+        return request.method().equals("resources/read");
+    }
+
+    private byte[] resourceError(ErrorCode code, String text) {
+        var _ = count(text, true);
+        JsonRpcException error = code.httpStatus() == 404
+                ? request.unknownResource(request.text("uri"), text)
+                : new JsonRpcException(
+                        200,
+                        code.httpStatus() < 429 ? JsonRpcException.INVALID_PARAMS : JsonRpcException.INTERNAL_ERROR,
+                        text);
+        return error.response(request.id()).toString().getBytes(UTF_8);
+    }
+
+    private byte[] response(String text, boolean failed) {
+        ObjectNode result = object();
+        if (isResource()) {
+            result.putArray("contents")
+                    .addObject()
+                    .put("uri", request.text("uri"))
+                    .put("mimeType", "application/json")
+                    .put("text", text);
+            request.cacheable(result, 0);
+        } else {
+            result.putArray("content").addObject().put("type", "text").put("text", text);
+            result.put("isError", failed);
+        }
+        result.putObject("_meta")
+                .put(META + "tokens", count(text, failed))
+                .put(META + "tier", input.tier().text())
+                .put(META + "budget", input.tier().tokensMax());
+        return request.response(result);
+    }
+
+    private int count(String text, boolean failed) {
+        int tokens = LlmTokenEstimator.count(text);
+        metrics.record(tool.name(), input.tier().text(), failed, tokens);
+        return tokens;
+    }
+
+    private static ObjectNode object() {
+        return JsonNodeFactory.instance.objectNode();
+    }
+}

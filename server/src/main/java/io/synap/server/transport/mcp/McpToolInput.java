@@ -1,0 +1,35 @@
+package io.synap.server.transport.mcp;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.analysis.context.ConsoleLinks;
+import io.synap.analysis.store.RedactionSettings;
+import io.synap.analysis.tokenbudget.DetailTier;
+import io.synap.analysis.tokenbudget.TokenBudget;
+import java.util.List;
+
+/**
+ * The input of one tool call. Thread-safe, because nothing changes its arguments.
+ *
+ * @param arguments checked, and without {@code tier}
+ * @param serverUrl the scheme and the host by which the client has reached the server, without a slash at the end
+ */
+record McpToolInput(ObjectNode arguments, DetailTier tier, String serverUrl, RedactionSettings redaction) {
+    /** An argument as text; empty if it was not given. */
+    String text(String name) {
+        return arguments.path(name).asText("");
+    }
+
+    /** The absolute address of a page of the console, with alternating names and values of its parameters. */
+    String link(String page, String... parameters) {
+        return serverUrl + ConsoleLinks.page(page, parameters);
+    }
+
+    /** What fits of a result that has no pages. */
+    ObjectNode portion(ObjectNode result) {
+        return portion(result, tier.tokensMax());
+    }
+
+    ObjectNode portion(ObjectNode result, int budget) {
+        return TokenBudget.of(result, tier, budget, "", null).json().remove(List.of("cursor", "more"));
+    }
+}

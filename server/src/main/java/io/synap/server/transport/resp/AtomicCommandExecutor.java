@@ -1,0 +1,180 @@
+package io.synap.server.transport.resp;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.command.CommandFamily;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.ShardBusyException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes the commands of MULTI and scripts, within a shard transaction that the caller has started. Confined to one
+ * event loop.
+ */
+final class AtomicCommandExecutor {
+    private static final Logger LOG = LoggerFactory.getLogger(AtomicCommandExecutor.class);
+
+    /** Commands without keys that use no shard. */
+    private static final Set<String> WITHOUT_SHARDS = Set.of("PING", "ECHO", "SELECT", "TIME", "UNWATCH", "ASKING");
+
+    private static final int KEPT_BYTES_MAX = 64 * 1024;
+
+    private final RespEventLoop loop;
+    private final ShardAccessor access;
+    private final RespReplyEncoder reply;
+    /** One for each level: a transaction can contain a script. */
+    private final List<RespCommandContext> calls = new ArrayList<>();
+
+    private final NativeBuffer captured = NativeBuffer.uncounted(1024);
+    private int depth;
+    private int capturedLength;
+    private boolean isCapturing;
+
+    AtomicCommandExecutor(RespEventLoop loop, RespReplyEncoder reply) {
+        this.loop = loop;
+        this.access = loop.access();
+        this.reply = reply;
+    }
+
+    /** The shards that a command is known to use; bit i is shard i. One without keys can use all that are served here. */
+    long shardsOf(CommandSpec spec, RespArguments arguments) {
+        if (spec.keys().any()) {
+            return ShardRedirectCheck.shardsOf(spec.keys(), arguments);
+        }
+        boolean none = spec.family() == CommandFamily.PUBSUB || WITHOUT_SHARDS.contains(spec.redisName());
+        return none ? 0 : access.groups().served();
+    }
+
+    /**
+     * Executes a command and appends its reply, which can be an error. The client's rights are checked; the rules of quotas and
+     * pauses are those of the enclosing command.
+     *
+     * @return false if it was refused because its reply is too large
+     * @throws ShardBusyException if a script holds one of its shards; then it has changed and written nothing
+     */
+    boolean execute(RespCaller caller, RespArguments arguments) {
+        reply.enter();
+        try {
+            return run(caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
+        } finally {
+            reply.leave();
+        }
+    }
+
+    /**
+     * As {@link #execute}, but returns the address of the reply. It is valid until the next call; see {@link #capturedLength}.
+     *
+     * @param resp3 the version of the protocol for this reply
+     */
+    long capture(RespCaller caller, RespCommandEntry command, RespArguments arguments, boolean resp3) {
+        boolean before = reply.isResp3();
+        reply.setProtocol(resp3);
+        reply.enter();
+        isCapturing = true;
+        try {
+            var _ = run(caller, command, arguments);
+            long bytes = reply.bytesSinceMark();
+            capturedLength = Math.toIntExact(bytes);
+            captured.shrinkTo(Math.max(KEPT_BYTES_MAX, capturedLength));
+            reply.copySinceMark(captured.ensure(bytes, 0));
+            return captured.address();
+        } finally {
+            reply.rewind();
+            reply.leave();
+            reply.setProtocol(before);
+            isCapturing = false;
+        }
+    }
+
+    /** Whether a command of a transaction or a script is being executed. */
+    boolean isExecuting() {
+        return depth > 0;
+    }
+
+    /** Whether the reply of the command is for a script. */
+    boolean isCapturing() {
+        return isCapturing;
+    }
+
+    /** Frees the last captured reply. */
+    void endScript() {
+        captured.shrinkTo(KEPT_BYTES_MAX);
+    }
+
+    int capturedLength() {
+        return capturedLength;
+    }
+
+    private boolean run(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
+        boolean fits = true;
+        if (depth == calls.size()) {
+            calls.add(loop.call().nested());
+        }
+        RespCommandContext call = calls.get(depth++);
+        RespClientState client = caller.client();
+        String enclosing = client.lastCommand();
+        int errors = reply.errors();
+        int operations = access.transactionOperations();
+        try {
+            call.begin(caller, arguments, command);
+            handle(call, command);
+            // A script gets a copy of large values.
+            if (isCapturing && reply.bytesSinceMark() > reply.limit()) {
+                reply.guard.exceeded();
+            }
+        } catch (SynapException error) {
+            reply.rewind();
+            if (error instanceof ShardBusyException && access.transactionOperations() == operations) {
+                throw error;
+            }
+            if (error.code() == ErrorCode.NO_PERMISSION) {
+                client.identity().refused(command.lowerName(), client.who().host(), error);
+                if (caller instanceof RespConnection connection) {
+                    boolean inScript = depth > 1 || client.transaction() == null;
+                    loop.shared().aclLog().refused(connection, call.name(), inScript, error);
+                }
+            }
+            reply.error(error);
+            fits = error.code() != ErrorCode.REPLY_TOO_LARGE;
+        } catch (RuntimeException fault) {
+            LOG.error("connection {}: a command failed", client.id(), fault);
+            reply.rewind();
+            reply.error(ErrorCode.INTERNAL);
+        } finally {
+            depth--;
+            client.executing(enclosing);
+            SlicedCommandProgress progress = call.takeProgress();
+            if (progress != null) {
+                progress.end();
+            }
+        }
+        call.count(command, reply.errors() != errors);
+        reply.errors(errors);
+        return fits;
+    }
+
+    private void handle(RespCommandContext call, RespCommandEntry command) {
+        if (!command.accepts(call.count())) {
+            throw call.arity();
+        }
+        loop.shared().control().checkAgain(command.spec(), call.caller().client());
+        if (command.writes()) {
+            access.ensureServing();
+            access.ensureTransactionCapacity();
+        }
+        access.begin(shardsOf(command.spec(), call.arguments()));
+        try {
+            call.execute(command);
+        } finally {
+            access.commit();
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package io.synap.server.transport.resp;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.server.core.node.ShardAccessor;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the connections of one event loop during a CLIENT PAUSE. Confined to that event loop. The pause is read once
+ * for each batch, and again if a command of the batch changes it.
+ */
+final class ClientPauseGate {
+    private final RespSharedState shared;
+    private final ShardAccessor access;
+    private final EventExecutor eventLoop;
+    /** In order of arrival. */
+    private final Set<RespConnection> waiting = new LinkedHashSet<>();
+
+    private @Nullable ClientPause present;
+    private @Nullable Future<?> timer;
+
+    /** @param access has the time of the event loop */
+    ClientPauseGate(RespSharedState shared, ShardAccessor access, EventExecutor eventLoop) {
+        this.shared = shared;
+        this.access = access;
+        this.eventLoop = eventLoop;
+    }
+
+    /** Reads the current pause, at the start of a batch and after a change. */
+    void refresh() {
+        present = shared.pauseAt(access.now());
+    }
+
+    /** Whether there was no pause at the last read. */
+    boolean isOpen() {
+        return present == null;
+    }
+
+    /** Whether the command must wait; then its connection waits until the end of the pause. */
+    boolean holds(RespConnection connection, RespCommandEntry command) {
+        ClientPause pause = present;
+        if (pause == null || !pause.holds(connection.client(), command)) {
+            return false;
+        }
+        connection.stops().add(ConnectionBlockReasons.PAUSED);
+        waiting.add(connection);
+        if (timer == null) {
+            reopenAt(pause.untilMillis());
+        }
+        return true;
+    }
+
+    /** Removes a closed connection. */
+    void forget(RespConnection connection) {
+        waiting.remove(connection);
+    }
+
+    /** Ends the pause early. Thread-safe. */
+    void reopenFromAnywhere() {
+        eventLoop.execute(this::reopen);
+    }
+
+    void stop() {
+        Future<?> running = timer;
+        if (running != null) {
+            running.cancel(false);
+            timer = null;
+        }
+    }
+
+    private void reopenAt(long untilMillis) {
+        timer = eventLoop.schedule(this::reopen, untilMillis - access.now(), TimeUnit.MILLISECONDS);
+    }
+
+    private void reopen() {
+        stop();
+        access.tick();
+        if (waiting.isEmpty()) {
+            return;
+        }
+        // The pause may have ended or changed since the last batch.
+        ClientPause pause = shared.pauseAt(access.now());
+        if (pause != null) {
+            reopenAt(pause.untilMillis());
+            return;
+        }
+        RespConnection[] released = waiting.toArray(RespConnection[]::new);
+        waiting.clear();
+        for (RespConnection connection : released) {
+            connection.stops().resumeAfter(ConnectionBlockReasons.PAUSED);
+        }
+    }
+}

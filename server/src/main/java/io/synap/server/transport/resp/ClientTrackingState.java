@@ -1,0 +1,160 @@
+package io.synap.server.transport.resp;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.command.CommandFamily;
+import io.synap.server.core.command.CommandFlag;
+import io.synap.server.core.node.KeyChangeNotifier;
+import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The state of CLIENT TRACKING ON. Confined to the event loop of its connection, except the methods of a cache. */
+final class ClientTrackingState implements KeyChangeNotifier.Cache {
+    /** Which keys a client hears of. */
+    enum Mode {
+        /** Those that it has read. */
+        READ,
+        /** Those that it has read after CLIENT CACHING YES. */
+        OPTIN,
+        /** Those that it has read, except after CLIENT CACHING NO. */
+        OPTOUT,
+        /** Those with one of its prefixes. */
+        BCAST
+    }
+
+    /**
+     * The arguments of CLIENT TRACKING ON.
+     *
+     * @param redirect the id of the connection that gets the messages; 0 for the own one
+     */
+    record Options(Mode mode, List<byte[]> prefixes, boolean noLoop, long redirect) {}
+
+    private final KeyChangeNotifier changes;
+    private final RespConnectionRegistry clients;
+    /** Null after the end, because the table of names can keep this object for long. */
+    private volatile @Nullable RespConnection connection;
+
+    private volatile Options options;
+    private volatile boolean redirectBroken;
+    /** The number of commands for which CLIENT CACHING holds, itself included. */
+    private int cachingCommands;
+
+    ClientTrackingState(RespConnection connection, Options options) {
+        this.changes = connection.loop().node().keyChanges();
+        this.clients = connection.loop().shared().clients();
+        this.connection = connection;
+        this.options = options;
+    }
+
+    Options options() {
+        return options;
+    }
+
+    /** Starts, or continues with other options. */
+    void start(Options next) {
+        options = next;
+        redirectBroken = false;
+        changes.add(this, next.mode == Mode.BCAST);
+    }
+
+    void end() {
+        connection = null;
+        changes.remove(this);
+    }
+
+    boolean isRedirectBroken() {
+        return redirectBroken;
+    }
+
+    /** CLIENT CACHING: reverses the default of OPTIN or OPTOUT for the next command or transaction. */
+    void caching() {
+        cachingCommands = 2;
+    }
+
+    /** Whether CLIENT CACHING holds for the present command. */
+    boolean isCaching() {
+        return cachingCommands > 0;
+    }
+
+    /** A command or a transaction has ended. */
+    void endCommand() {
+        cachingCommands = Math.max(0, cachingCommands - 1);
+    }
+
+    /** Remembers the keys of a command before it reads them. */
+    void beforeCommand(RespCommandContext call, RespCommandEntry command) {
+        Mode mode = options.mode;
+        boolean tracks = mode == Mode.READ || mode == (isCaching() ? Mode.OPTIN : Mode.OPTOUT);
+        // The commands of a script come here one by one.
+        if (!tracks
+                || !command.spec().has(CommandFlag.READONLY)
+                || command.spec().family() == CommandFamily.SCRIPT) {
+            return;
+        }
+        RespArguments arguments = call.arguments();
+        for (int key : RespIntrospectionCommands.keys(command.spec().keys(), arguments, 0)) {
+            if (call.allowed().contains(call.argument(key))) {
+                changes.track(this, call.key(key), arguments.length(key));
+            }
+        }
+    }
+
+    @Override
+    public void changed(Bytes name, int database) {
+        RespConnection own = connection;
+        Options present = options;
+        if (own == null || (present.noLoop && own.loop().eventLoop().inEventLoop() && own.isInBatch())) {
+            return;
+        }
+        if (present.mode != Mode.BCAST) {
+            sendInvalidation(own, name, null);
+            return;
+        }
+        byte[] key = name.toArray();
+        for (byte[] prefix : present.prefixes) {
+            if (startsWith(key, prefix) && mayRead(own.client().identity().rights(), key)) {
+                sendInvalidation(own, name, Bytes.of(prefix));
+            }
+        }
+    }
+
+    private void sendInvalidation(RespConnection own, Bytes name, @Nullable Bytes prefix) {
+        TrackingInvalidationQueue target = target(own);
+        if (target != null) {
+            target.add(name, prefix);
+        }
+    }
+
+    private static boolean mayRead(EffectivePermissions rights, byte[] name) {
+        return rights.allow(PermissionDomain.KV, Permission.READ, name)
+                || rights.allow(PermissionDomain.STREAM, Permission.READ, name);
+    }
+
+    static boolean startsWith(byte[] name, byte[] prefix) {
+        return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
+    }
+
+    @Override
+    public void allChanged() {
+        RespConnection own = connection;
+        TrackingInvalidationQueue target = own == null ? null : target(own);
+        if (target != null) {
+            target.addAll();
+        }
+    }
+
+    private @Nullable TrackingInvalidationQueue target(RespConnection own) {
+        long redirect = options.redirect;
+        RespConnection target = redirect == 0 ? own : clients.byId(redirect);
+        if (target != null) {
+            return target.client().invalidations(target);
+        }
+        redirectBroken = true;
+        own.client().invalidations(own).addBrokenRedirect(redirect);
+        return null;
+    }
+}

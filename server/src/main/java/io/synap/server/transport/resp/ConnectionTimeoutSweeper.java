@@ -1,0 +1,83 @@
+package io.synap.server.transport.resp;
+
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The open connections of one event loop. Once a second it closes idle, stalled and closing connections that exceed
+ * their time. Confined to that event loop.
+ */
+final class ConnectionTimeoutSweeper {
+    private static final int SWEEP_SECONDS = 1;
+    /** The maximum time for a client to read its last replies. */
+    private static final long CLOSING_MILLIS_MAX = 60_000;
+
+    private final RespEventLoop loop;
+    private final Set<RespConnection> all = new HashSet<>();
+    private final ScheduledFuture<?> sweeper;
+    private boolean stopped;
+
+    ConnectionTimeoutSweeper(RespEventLoop loop) {
+        this.loop = loop;
+        this.sweeper =
+                loop.eventLoop().scheduleAtFixedRate(this::sweep, SWEEP_SECONDS, SWEEP_SECONDS, TimeUnit.SECONDS);
+    }
+
+    void add(RespConnection connection) {
+        all.add(connection);
+        if (stopped) {
+            connection.abort();
+        }
+    }
+
+    /** Returns false if it is not in the set. */
+    boolean remove(RespConnection connection) {
+        return all.remove(connection);
+    }
+
+    /** Closes all connections, including later ones. */
+    void stop() {
+        stopped = true;
+        sweeper.cancel(false);
+        for (RespConnection connection : all.toArray(RespConnection[]::new)) {
+            connection.abort();
+        }
+    }
+
+    /** Whether nothing may be executed any more, because the engine's memory is being released. */
+    boolean isStopped() {
+        return stopped;
+    }
+
+    /** Closes connections that were idle for too long, and all if the node has failed. */
+    private void sweep() {
+        boolean failed = loop.node().failure() != null;
+        loop.access().tick();
+        loop.pushes().clear();
+        loop.shared().statistics().sample(loop.node().engine().usedBytes());
+        long idle = loop.shared().tuning().idleTimeoutMillis();
+        for (RespConnection connection : all.toArray(RespConnection[]::new)) {
+            long silence = loop.now() - connection.client().activeMillis();
+            // A client that waits for the server is not idle.
+            boolean waits = (connection.stops().any() && !connection.isClosing())
+                    || connection.client().isSubscriber()
+                    || loop.shared().monitors().has(connection);
+            boolean silent = idle > 0 && silence > idle && !waits;
+            boolean stuck = connection.isClosing() && silence > CLOSING_MILLIS_MAX;
+            // Always called, so that it notices each change once.
+            boolean changed = connection.client().who().hasChanged();
+            // A login needs no permission, and the leader checks the connections that are forwarded to it.
+            boolean exempt =
+                    connection.stops().has(ConnectionBlockReasons.LOGGING_IN | ConnectionBlockReasons.AWAITING_LEADER)
+                            && !connection.client().isSubscriber();
+            boolean refused = waits && changed && !exempt;
+            if (failed || silent || stuck || refused) {
+                connection.abort();
+            } else {
+                connection.checkBuffers(loop.now());
+            }
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.synap.server.transport.resp;
+
+import io.synap.server.core.socket.EventLoopTimeSlices;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+
+/**
+ * Sends the replies of several connections together, after the event loop has read all sockets that were ready. A client process with
+ * many connections is then woken once and not for each. Confined to one event loop.
+ */
+final class ReplyFlushQueue {
+    /** With this many connections, or after one slice of time, the replies are sent earlier. */
+    private static final int CONNECTIONS_MAX = 64;
+
+    private final Executor eventLoop;
+    private final Queue<RespConnection> waiting = new ArrayDeque<>(CONNECTIONS_MAX);
+    private final Runnable flush = this::flush;
+    private long since;
+
+    ReplyFlushQueue(Executor eventLoop) {
+        this.eventLoop = eventLoop;
+    }
+
+    /** @param nanos when the connection's last batch ended */
+    void add(RespConnection connection, long nanos) {
+        if (waiting.isEmpty()) {
+            since = nanos;
+            eventLoop.execute(flush);
+        }
+        waiting.add(connection);
+        if (waiting.size() == CONNECTIONS_MAX || nanos - since > EventLoopTimeSlices.SLICE_NANOS) {
+            flush();
+        }
+    }
+
+    private void flush() {
+        for (RespConnection next; (next = waiting.poll()) != null; ) {
+            next.flushAfterRead();
+        }
+    }
+}

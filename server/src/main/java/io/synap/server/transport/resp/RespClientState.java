@@ -1,0 +1,394 @@
+package io.synap.server.transport.resp;
+
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.WatchedKeys;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.ConnectionAuthState;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The state of a RESP client. Written by its connection's event loop; other threads may see earlier values. */
+final class RespClientState implements AccessControl.Client {
+    private final long id;
+    private String address;
+    private final String localAddress;
+    private final long createdMillis;
+    private long activeMillis;
+    private long bytesIn;
+    private long bytesOut;
+    private long lastWrite;
+    private String name = "";
+    private String libraryName = "";
+    private String libraryVersion = "";
+    /** The last command of a client that has sent none, or an unknown one, as Redis reports it. */
+    static final String NO_COMMAND = "NULL";
+
+    private String lastCommand = NO_COMMAND;
+    private boolean resp3;
+    private int database;
+    private final ConnectionAuthState who;
+    private ReplyMode replyMode = ReplyMode.ON;
+    private List<String> login = List.of();
+    private boolean isClusterAware;
+    private boolean allowsStaleReads;
+    private int channels;
+    private int patterns;
+    private int shardChannels;
+    private boolean forwarded;
+    private @Nullable MultiExecTransaction transaction;
+    private @Nullable WatchedKeys watch;
+    private @Nullable ClientTrackingState tracking;
+    /** Made by the first thread that has a message. */
+    private volatile @Nullable TrackingInvalidationQueue invalidations;
+
+    /** Whether replies are sent. */
+    enum ReplyMode {
+        ON,
+        OFF,
+        /** The next command gets no reply. */
+        SKIP_NEXT,
+        /** The current command gets no reply. */
+        SKIP;
+
+        /** The argument of CLIENT REPLY that has the same effect on the next command; empty if none is needed. */
+        String forNextCommand() {
+            return switch (this) {
+                case OFF -> "OFF";
+                case SKIP_NEXT, SKIP -> "SKIP";
+                case ON -> "";
+            };
+        }
+    }
+
+    RespClientState(long id, String address, String localAddress, long nowMillis, ClientIdentity guest) {
+        this.who = new ConnectionAuthState(guest, host(address));
+        this.id = id;
+        this.address = address;
+        this.localAddress = localAddress;
+        this.createdMillis = nowMillis;
+        this.activeMillis = nowMillis;
+    }
+
+    private static String host(String address) {
+        return address.substring(0, Math.max(0, address.lastIndexOf(':')));
+    }
+
+    /** The log position of its last write; 0 if it has written nothing. */
+    long lastWrite() {
+        return lastWrite;
+    }
+
+    void wrote(long position) {
+        lastWrite = position;
+    }
+
+    @Override
+    public long clientId() {
+        return id;
+    }
+
+    @Override
+    public ClientIdentity identity() {
+        return who.identity();
+    }
+
+    @Override
+    public ConnectionAuthState who() {
+        return who;
+    }
+
+    long id() {
+        return id;
+    }
+
+    String address() {
+        return address;
+    }
+
+    String localAddress() {
+        return localAddress;
+    }
+
+    long createdMillis() {
+        return createdMillis;
+    }
+
+    long activeMillis() {
+        return activeMillis;
+    }
+
+    /** Sets when the client last sent something or stopped waiting. */
+    void active(long nowMillis) {
+        activeMillis = nowMillis;
+    }
+
+    void received(int bytes) {
+        bytesIn += bytes;
+    }
+
+    void sent(long bytes) {
+        bytesOut += bytes;
+    }
+
+    long bytesIn() {
+        return bytesIn;
+    }
+
+    long bytesOut() {
+        return bytesOut;
+    }
+
+    void executing(String command) {
+        lastCommand = command;
+    }
+
+    /** The last command; a subcommand follows a bar, as in {@code client|list}. */
+    String lastCommand() {
+        return lastCommand;
+    }
+
+    String name() {
+        return name;
+    }
+
+    void name(String given) {
+        name = given;
+    }
+
+    String libraryName() {
+        return libraryName;
+    }
+
+    void libraryName(String given) {
+        libraryName = given;
+    }
+
+    String libraryVersion() {
+        return libraryVersion;
+    }
+
+    void libraryVersion(String given) {
+        libraryVersion = given;
+    }
+
+    /** The name of its user as Redis has it, where clients without a name of their own are the user default. */
+    String user() {
+        String user = identity().user();
+        return user.isEmpty() ? "default" : user;
+    }
+
+    int database() {
+        return database;
+    }
+
+    /** Lets an accessor work for this client: in its database, and with the rooms that are keys for it. */
+    void use(ShardAccessor access) {
+        access.select(database);
+        access.rooms().setRights(identity().rights());
+    }
+
+    void select(int number) {
+        database = number;
+    }
+
+    boolean isResp3() {
+        return resp3;
+    }
+
+    void resp3(boolean speaks) {
+        resp3 = speaks;
+    }
+
+    ReplyMode replyMode() {
+        return replyMode;
+    }
+
+    void replyMode(ReplyMode mode) {
+        replyMode = mode;
+    }
+
+    /** Sets the numbers of subscriptions. */
+    void subscribed(int toChannels, int toPatterns, int toShardChannels) {
+        channels = toChannels;
+        patterns = toPatterns;
+        shardChannels = toShardChannels;
+    }
+
+    int channels() {
+        return channels;
+    }
+
+    int patterns() {
+        return patterns;
+    }
+
+    int shardChannels() {
+        return shardChannels;
+    }
+
+    boolean isSubscriber() {
+        return (channels | patterns | shardChannels) != 0;
+    }
+
+    /** The user and the password of its last login, for the leader of a cluster; empty if it has not logged in. */
+    List<String> login() {
+        return login;
+    }
+
+    void login(String user, String password) {
+        login = List.of(user, password);
+    }
+
+    /** A member of a cluster forwards the connection of a client with this address. */
+    void forwarded(String ofClient) {
+        forwarded = true;
+        address = ofClient;
+        who.host(host(ofClient));
+    }
+
+    @Override
+    public boolean isClusterAware() {
+        return isClusterAware;
+    }
+
+    void learnsSlots() {
+        isClusterAware = true;
+    }
+
+    @Override
+    public boolean allowsStaleReads() {
+        return allowsStaleReads;
+    }
+
+    void allowsStaleReads(boolean accepts) {
+        allowsStaleReads = accepts;
+    }
+
+    /** Whether only a few commands are allowed, because the client has subscriptions and uses RESP2. */
+    boolean isSubscriberMode() {
+        return !resp3 && isSubscriber();
+    }
+
+    /** Whether the client's state has no effect on the execution of commands. */
+    boolean isPlain() {
+        return replyMode == ReplyMode.ON && !isSubscriberMode() && transaction == null && tracking == null;
+    }
+
+    /** Whether to drop the reply to the current command. Must be called once for each command. */
+    boolean mutesReply() {
+        switch (replyMode) {
+            case ON -> {
+                return false;
+            }
+            case OFF -> {}
+            case SKIP_NEXT -> replyMode = ReplyMode.SKIP;
+            case SKIP -> replyMode = ReplyMode.ON;
+        }
+        return true;
+    }
+
+    /** Restores the state of a new connection. */
+    void reset() {
+        endTransaction();
+        endTracking();
+        name = "";
+        resp3 = false;
+        database = 0;
+        replyMode = ReplyMode.ON;
+        login = List.of();
+        allowsStaleReads = false;
+    }
+
+    boolean isForwarded() {
+        return forwarded;
+    }
+
+    /** Whether it has state that would be lost if its connection were forwarded. */
+    boolean hasLocalState() {
+        return transaction != null || watch != null || tracking != null;
+    }
+
+    /** The commands since MULTI; null without one. */
+    @Nullable
+    MultiExecTransaction transaction() {
+        return transaction;
+    }
+
+    void transaction(MultiExecTransaction started) {
+        transaction = started;
+    }
+
+    long queuedBytes() {
+        MultiExecTransaction present = transaction;
+        return present == null ? 0 : present.capacity();
+    }
+
+    /** Also ends the watch. */
+    void endTransaction() {
+        if (transaction != null) {
+            transaction.release();
+            transaction = null;
+        }
+        unwatch();
+    }
+
+    @Nullable
+    WatchedKeys watch() {
+        return watch;
+    }
+
+    void watch(WatchedKeys started) {
+        watch = started;
+    }
+
+    void unwatch() {
+        if (watch != null) {
+            watch.close();
+            watch = null;
+        }
+    }
+
+    @Nullable
+    ClientTrackingState tracking() {
+        return tracking;
+    }
+
+    void tracking(ClientTrackingState started) {
+        tracking = started;
+    }
+
+    void endTracking() {
+        if (tracking != null) {
+            tracking.end();
+            tracking = null;
+        }
+    }
+
+    /** Thread-safe. */
+    synchronized TrackingInvalidationQueue invalidations(RespConnection own) {
+        TrackingInvalidationQueue present = invalidations;
+        if (present == null) {
+            present = new TrackingInvalidationQueue(own);
+            invalidations = present;
+        }
+        return present;
+    }
+
+    void appendInvalidations(RespReplyEncoder reply) {
+        TrackingInvalidationQueue present = invalidations;
+        if (present != null) {
+            present.writeTo(reply);
+        }
+    }
+
+    /** Its connection is closed. */
+    void release() {
+        endTransaction();
+        endTracking();
+        TrackingInvalidationQueue present = invalidations;
+        if (present != null) {
+            present.clear();
+        }
+    }
+}

@@ -1,0 +1,7 @@
+package io.synap.server.transport.resp;
+
+/** Executes one command: writes exactly one reply or suspends the connection. */
+@FunctionalInterface
+interface RespCommandHandler {
+    void execute(RespCommandContext call);
+}

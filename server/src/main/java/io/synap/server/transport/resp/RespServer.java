@@ -1,0 +1,132 @@
+package io.synap.server.transport.resp;
+
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.socket.SharedEphemeralPorts;
+import io.synap.server.core.tls.ListenerTls;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.script.FunctionLibraryStore;
+import io.synap.server.data.script.ScriptLimits;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The server of the Redis protocol: several event loops that share one port. Thread-safe.
+ *
+ * <p>If the node fails, it closes all connections within a second.
+ */
+public final class RespServer {
+    private final Vertx vertx;
+    private final RespSharedState shared;
+    private final ListenerTls tls;
+    private final PeerTls peers;
+    private final Supplier<RespCommandMetrics> metrics;
+    private volatile @Nullable String deployment;
+
+    /**
+     * @param peers for connections to this port of other members of the cluster
+     * @param metrics creates the counters of an event loop
+     */
+    public RespServer(
+            Vertx vertx,
+            RespSettings settings,
+            ListenerTls tls,
+            PeerTls peers,
+            DataNode node,
+            AccessControl control,
+            PubSubService pubSub,
+            RespAdminOperations admin,
+            Supplier<RespCommandMetrics> metrics) {
+        this.vertx = vertx;
+        this.shared = new RespSharedState(settings, node, control, pubSub, admin);
+        this.tls = tls;
+        this.peers = peers;
+        this.metrics = metrics;
+    }
+
+    /** Starts to listen; completes with the port. */
+    public Future<Integer> start() {
+        int port = SharedEphemeralPorts.orFree(shared.settings().port());
+        DeploymentOptions options =
+                new DeploymentOptions().setInstances(shared.settings().eventLoops());
+        return vertx.deployVerticle(() -> new RespVerticle(shared, port, tls, peers, metrics.get()), options)
+                .map(id -> {
+                    deployment = id;
+                    return shared.port();
+                });
+    }
+
+    /** Its handlers for other transports. They work without {@link #start}. */
+    public RedisCommandBridge.Source commands() {
+        return (access, loop, replyBytesMax) ->
+                new InProcessRespExecutor(shared, metrics.get(), access, loop, replyBytesMax);
+    }
+
+    /** Ends the long script; waits for one that has written, for at most its time limit. Not for event loops. */
+    public void finishScript() {
+        shared.scripts().stop().join();
+    }
+
+    /** Ends long scripts, stops listening and closes all connections. */
+    public Future<Void> stop() {
+        return Future.fromCompletionStage(shared.scripts().stop()).compose(_ -> undeploy());
+    }
+
+    private Future<Void> undeploy() {
+        String id = deployment;
+        if (id == null) {
+            return Future.succeededFuture();
+        }
+        deployment = null;
+        return vertx.undeploy(id);
+    }
+
+    /** Changes settings while it runs; open connections stay open. */
+    public void change(RespDynamicSettings tuning) {
+        shared.change(tuning);
+    }
+
+    /** The function libraries, which all transports use. */
+    public FunctionLibraryStore libraries() {
+        return shared.scripts().libraries();
+    }
+
+    /** Sets the limits of the scripts that begin later. */
+    public void change(ScriptLimits limits) {
+        shared.scripts().limit(limits);
+    }
+
+    /** The buffers of all connections. */
+    ConnectionBufferBudget buffers() {
+        return shared.buffers();
+    }
+
+    BufferOvercommitPermit replyOvercommit() {
+        return shared.replyOvercommit;
+    }
+
+    /** The number of open connections. */
+    public int connections() {
+        return shared.clients().open();
+    }
+
+    public SlowLog slowLog() {
+        return shared.slowLog();
+    }
+
+    /** The open connections, oldest first. */
+    public List<RespClientIdentity> clients(long nowMillis) {
+        return shared.clients().all().stream()
+                .map(each -> RespClientIdentity.of(each.client(), nowMillis))
+                .sorted(Comparator.comparingLong(RespClientIdentity::id))
+                .toList();
+    }
+}

@@ -1,0 +1,175 @@
+package io.synap.server.transport.resp;
+
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.data.pubsub.PubSubService;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** The state that the event loops of the Redis protocol share. Thread-safe. */
+final class RespSharedState {
+    private final RespSettings settings;
+    private final DataNode node;
+    private final AccessControl control;
+    private final PubSubService pubSub;
+    private final RespAdminOperations admin;
+    private final RespConnectionRegistry clients;
+    private final SharedScriptState scripts;
+    private final List<RespEventLoop> loops = new CopyOnWriteArrayList<>();
+    private final RespInfoStatistics statistics;
+    private final long startedMillis;
+    /** The same by the wall clock. */
+    private final long startedWallMillis;
+
+    private final MonitorClientRegistry monitors = new MonitorClientRegistry();
+    private final SlowLog slowLog = new SlowLog();
+    private final AclLog aclLog = new AclLog();
+    private final WrongProtocolLog wrongProtocolLog = new WrongProtocolLog();
+    private final ConnectionBufferBudget buffers;
+
+    // Separate, so that a slow upload holds up no reply.
+    final BufferOvercommitPermit requestOvercommit = new BufferOvercommitPermit();
+    final BufferOvercommitPermit replyOvercommit = new BufferOvercommitPermit();
+
+    private volatile RespDynamicSettings tuning;
+    private volatile @Nullable ClientPause pause;
+    private volatile int port;
+
+    RespSharedState(
+            RespSettings settings,
+            DataNode node,
+            AccessControl control,
+            PubSubService pubSub,
+            RespAdminOperations admin) {
+        this.settings = settings;
+        this.node = node;
+        this.control = control;
+        this.pubSub = pubSub;
+        this.admin = admin;
+        this.scripts = new SharedScriptState(node);
+        this.clients = new RespConnectionRegistry(node);
+        this.statistics = new RespInfoStatistics(loops, clients);
+        this.startedMillis = node.time().steadyMillis();
+        this.startedWallMillis = node.clock().millis();
+        this.tuning = settings.tuning();
+        this.buffers = new ConnectionBufferBudget(settings.buffersBytesMax());
+    }
+
+    RespSettings settings() {
+        return settings;
+    }
+
+    /** Decides which client may execute which command. */
+    AccessControl control() {
+        return control;
+    }
+
+    RespDynamicSettings tuning() {
+        return tuning;
+    }
+
+    void change(RespDynamicSettings changed) {
+        tuning = changed;
+    }
+
+    ConnectionBufferBudget buffers() {
+        return buffers;
+    }
+
+    MonitorClientRegistry monitors() {
+        return monitors;
+    }
+
+    SharedScriptState scripts() {
+        return scripts;
+    }
+
+    SlowLog slowLog() {
+        return slowLog;
+    }
+
+    AclLog aclLog() {
+        return aclLog;
+    }
+
+    WrongProtocolLog wrongProtocolLog() {
+        return wrongProtocolLog;
+    }
+
+    /** The pause at this time; null if there is none. */
+    @Nullable
+    ClientPause pauseAt(long nowMillis) {
+        ClientPause present = pause;
+        return present == null || present.isOver(nowMillis) ? null : present;
+    }
+
+    /** Starts a pause. It never shortens or weakens the current one. */
+    synchronized void pause(ClientPause more, long nowMillis) {
+        ClientPause present = pauseAt(nowMillis);
+        pause = present == null ? more : present.with(more);
+    }
+
+    /**
+     * Runs an action on one of the event loops once all current batches have ended. Later batches see earlier changes.
+     */
+    void onceBatchesEnd(Runnable action) {
+        List<RespEventLoop> all = List.copyOf(loops);
+        AtomicInteger left = new AtomicInteger(all.size());
+        for (RespEventLoop loop : all) {
+            loop.eventLoop().execute(() -> {
+                if (left.decrementAndGet() == 0) {
+                    action.run();
+                }
+            });
+        }
+    }
+
+    synchronized void unpause() {
+        pause = null;
+        loops.forEach(loop -> loop.pauses().reopenFromAnywhere());
+    }
+
+    DataNode node() {
+        return node;
+    }
+
+    PubSubService pubSub() {
+        return pubSub;
+    }
+
+    RespAdminOperations admin() {
+        return admin;
+    }
+
+    RespConnectionRegistry clients() {
+        return clients;
+    }
+
+    List<RespEventLoop> loops() {
+        return loops;
+    }
+
+    RespInfoStatistics statistics() {
+        return statistics;
+    }
+
+    long startedMillis() {
+        return startedMillis;
+    }
+
+    /** The time of the last snapshot, in seconds since 1970. As in Redis, a start counts as one. */
+    long lastSaveSeconds() {
+        return Math.max(startedWallMillis, admin.lastSnapshotMillis()) / 1000;
+    }
+
+    int port() {
+        return port;
+    }
+
+    void port(int bound) {
+        port = bound;
+    }
+}

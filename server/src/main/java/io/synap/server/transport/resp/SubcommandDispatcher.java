@@ -1,0 +1,89 @@
+package io.synap.server.transport.resp;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** A command with subcommands, such as CLIENT. Confined to one event loop. */
+final class SubcommandDispatcher implements RespCommandHandler {
+    /** A subcommand. Its arity includes both names. */
+    private record Subcommand(String fullName, int arity, RespCommandHandler handler) {
+        boolean accepts(int arguments) {
+            return arity >= 0 ? arguments == arity : arguments >= -arity;
+        }
+    }
+
+    private final String container;
+    private final CaseInsensitiveNameTable<Subcommand> table = new CaseInsensitiveNameTable<>();
+    private @Nullable RespCommandHandler alone;
+    private final List<String> help = new ArrayList<>();
+
+    SubcommandDispatcher(String container) {
+        this.container = container;
+        help.add(container + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+        table.put("HELP", new Subcommand(fullName("HELP"), 2, this::help));
+    }
+
+    SubcommandDispatcher add(String name, int arity, String explanation, RespCommandHandler handler) {
+        table.put(name, new Subcommand(fullName(name), arity, handler));
+        help.add(name);
+        help.add("    " + explanation);
+        return this;
+    }
+
+    /** Sets the handler of the command without a subcommand. */
+    SubcommandDispatcher alone(RespCommandHandler handler) {
+        alone = handler;
+        return this;
+    }
+
+    private String fullName(String name) {
+        return container.toLowerCase(Locale.ROOT) + "|" + name.toLowerCase(Locale.ROOT);
+    }
+
+    @Override
+    public void execute(RespCommandContext call) {
+        RespCommandHandler handler = find(call);
+        call.requireNotSubscribed();
+        handler.execute(call);
+    }
+
+    /** @throws SynapException if the subcommand is unknown, or has another number of arguments */
+    RespCommandHandler find(RespCommandContext call) {
+        RespCommandHandler own = alone;
+        if (own != null && call.count() == 1) {
+            return own;
+        }
+        @Nullable Subcommand wanted = table.get(call.address(1), call.length(1));
+        if (wanted == null) {
+            throw new SynapException(
+                    ErrorCode.UNKNOWN_COMMAND,
+                    "unknown subcommand '"
+                            + RespCommandTable.cText(call.arguments(), 1, 128)
+                            + "'. Try "
+                            + container
+                            + " HELP.");
+        }
+        call.name(wanted.fullName());
+        if (!wanted.accepts(call.count())) {
+            throw call.arity();
+        }
+        return wanted.handler();
+    }
+
+    /** The error of Redis for a known subcommand with invalid arguments. */
+    static SynapException wrongArguments(RespCommandContext call, String container) {
+        return RespCommandContext.error("unknown subcommand or wrong number of arguments for '"
+                + RespCommandTable.cText(call.arguments(), 1, 128) + "'. Try " + container + " HELP.");
+    }
+
+    private void help(RespCommandContext call) {
+        call.reply().array(help.size() + 2);
+        help.forEach(call.reply()::simple);
+        call.reply().simple("HELP");
+        call.reply().simple("    Print this help.");
+    }
+}

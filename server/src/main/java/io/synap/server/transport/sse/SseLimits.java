@@ -1,0 +1,25 @@
+package io.synap.server.transport.sse;
+
+import io.synap.server.core.node.ConnectionBufferBudget;
+
+/**
+ * The limits of one stream of server-sent events.
+ *
+ * @param outputBytesMax events that the client has not read; above this limit the source waits or ends the stream
+ * @param stallMillis how long a client may read nothing of what waits for it before it is disconnected; 0 disables this
+ * @param pingMillis how long a stream may be idle before a comment is sent, so that no proxy closes the connection
+ * @param loopBytesMax the unread bytes of all streams of one event loop. From half of it on, each stream may hold only little
+ */
+public record SseLimits(int outputBytesMax, long stallMillis, long pingMillis, long loopBytesMax) {
+    public static final SseLimits DEFAULTS = new SseLimits(1024 * 1024, 120_000, 15_000, 32 << 20);
+
+    static final int TIGHT_BYTES_MAX = 16 * 1024;
+
+    /** How many unread bytes one stream may hold now. Never 0: a client that reads everything always gets more. */
+    int streamBytesMax(ConnectionBufferBudget shared) {
+        if (shared.isExceeded()) {
+            return 1;
+        }
+        return shared.isOverHalfFull() ? Math.min(TIGHT_BYTES_MAX, outputBytesMax) : outputBytesMax;
+    }
+}

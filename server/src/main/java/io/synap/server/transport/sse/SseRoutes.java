@@ -1,0 +1,91 @@
+package io.synap.server.transport.sse;
+
+import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.transport.http.ContentTypes;
+import io.synap.server.transport.http.HeaderNames;
+import io.synap.server.transport.http.HttpRoute;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.RouteHandler;
+import io.synap.server.transport.http.SubscriptionPrechecks;
+import io.synap.server.transport.http.SubscriptionTransport;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The routes that send server-sent events. Confined to one event loop. */
+public final class SseRoutes implements SubscriptionTransport {
+    private static final String MEDIA = "text/event-stream";
+
+    private final SseStreamRegistry streams;
+
+    public SseRoutes(Loop loop, SseLimits limits, SseMetricsRecorder metrics) {
+        streams = new SseStreamRegistry(loop.timers(), loop.commands(), limits, metrics);
+    }
+
+    /** Where another route has the same path, it serves the clients that do not accept events. */
+    @Override
+    public List<HttpRoute> joinedWith(List<HttpRoute> routes, List<SubscriptionRoute> paths) {
+        List<HttpRoute> all = new ArrayList<>(routes);
+        for (SubscriptionRoute path : paths) {
+            if (path.transport() == SubscriptionRoute.Transport.SERVER_SENT_EVENTS) {
+                add(all, path);
+            }
+        }
+        return all;
+    }
+
+    private void add(List<HttpRoute> all, SubscriptionRoute path) {
+        HttpRoute route = HttpRoute.get(path.template(), handler(path))
+                .command(path.command(), path.about())
+                .answersAs(MEDIA)
+                .inDialect(path.dialect())
+                .changing()
+                .behind(exchange -> {
+                    SubscriptionPrechecks.connect(exchange, path);
+                    return true;
+                });
+        HttpRoute own = path.query().isEmpty() ? route : route.query(path.query());
+        for (int i = 0; i < all.size(); i++) {
+            HttpRoute other = all.get(i);
+            if (other.covers(own) && own.covers(other) && other.dialect() == own.dialect()) {
+                all.set(i, other.orElse(own, SseRoutes::acceptsEvents));
+                return;
+            }
+        }
+        all.add(own);
+    }
+
+    private static boolean acceptsEvents(HttpServerExchange exchange) {
+        String accept = exchange.header(HeaderNames.ACCEPT);
+        return accept != null && ContentTypes.prefersEvents(accept);
+    }
+
+    private RouteHandler handler(SubscriptionRoute path) {
+        return exchange -> {
+            if (exchange.isHead()) {
+                exchange.contentType(HeaderNames.EVENTS);
+                return;
+            }
+            HeapLimit.check();
+            SseStream stream = new SseStream(streams, exchange);
+            LiveSubscription subscription = path.source().open(new SseSubscribeCall(exchange, path.dialect()), stream);
+            exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.LIVE)
+                    .replyHeader(HeaderNames.NGINX_BUFFERING, HeaderNames.NO);
+            stream.keepHookSession();
+            stream.begin(exchange.takeOver(HeaderNames.EVENTS), subscription);
+        };
+    }
+
+    @Override
+    public void sweep(long nowNanos) {
+        streams.sweep(nowNanos);
+    }
+
+    @Override
+    public Future<Void> stop() {
+        streams.close();
+        return Future.succeededFuture();
+    }
+}

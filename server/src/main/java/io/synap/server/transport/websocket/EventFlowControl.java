@@ -1,0 +1,104 @@
+package io.synap.server.transport.websocket;
+
+import io.netty.channel.WriteBufferWaterMark;
+import io.synap.server.core.dispatch.ConnectionEventSink;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/** Sends the events of one connection's subscriptions as fast as the client reads them. Confined to its event loop. */
+final class EventFlowControl {
+    /** How many events a source may send before it must ask again. */
+    private static final int EVENTS_MAX = 256;
+
+    private static final int FIRST_EVENT_BYTES = 1024;
+    /** How many bytes may wait for one client when the buffers of all connections are nearly full. */
+    private static final int SPARED_BYTES = 16 * 1024;
+    /**
+     * Low enough that a subscription which waits for the smallest limit resumes as soon as the socket has sent that
+     * much. One byte less than the limit, because a channel is writable up to and including its mark.
+     */
+    static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(SPARED_BYTES / 2, SPARED_BYTES - 1);
+
+    private final WebSocketConnection connection;
+    private @Nullable ArrayDeque<ConnectionEventSink> waiting;
+    private int eventBytes = FIRST_EVENT_BYTES;
+    private boolean hasSent;
+
+    EventFlowControl(WebSocketConnection connection) {
+        this.connection = connection;
+    }
+
+    /** How many events may be sent now. */
+    int eventCapacity() {
+        long held = connection.output().bytes();
+        // When the buffers are nearly full, only clients that read their events get more.
+        long max = connection.loop().budget().isOverHalfFull()
+                ? SPARED_BYTES
+                : connection.loop().settings().outputBytesMax() / 2;
+        return held >= max ? 0 : (int) Math.max(1, Math.min(EVENTS_MAX, (max - held) / eventBytes));
+    }
+
+    void event(byte[] head, SubscriptionEvent event) {
+        if (connection.isClosing()) {
+            return;
+        }
+        int bytes = connection.output().event(head, event);
+        hasSent = true;
+        // A moving average, so that fewer events are allowed when they are large.
+        eventBytes = Math.max(1, (eventBytes * 7 + bytes) / 8);
+        if (!connection.inTurn()) {
+            connection.touch();
+        }
+    }
+
+    /** Whether an event was sent since the last call. */
+    boolean takeSent() {
+        boolean sent = hasSent;
+        hasSent = false;
+        return sent;
+    }
+
+    /** Resumes the sink once there is capacity. */
+    void resumeWhenWritable(ConnectionEventSink outlet) {
+        ArrayDeque<ConnectionEventSink> queue = waiting;
+        if (queue == null) {
+            queue = new ArrayDeque<>();
+            waiting = queue;
+        }
+        queue.add(outlet);
+    }
+
+    /** As {@link #resumeWhenWritable}, for a sink that has received credit. */
+    void resumeLater(ConnectionEventSink outlet) {
+        resumeWhenWritable(outlet);
+        connection.touch();
+    }
+
+    void resumeStarved() {
+        ArrayDeque<ConnectionEventSink> queue = waiting;
+        if (queue == null) {
+            return;
+        }
+        for (int left = queue.size(); left > 0 && eventCapacity() > 0; left--) {
+            queue.remove().resume();
+        }
+        if (queue.isEmpty()) {
+            waiting = null;
+        }
+    }
+
+    /**
+     * Resumes waiting subscriptions if there is capacity. That can happen without a change of writability: the socket
+     * sent everything at once, or other connections have released buffers.
+     */
+    void retry() {
+        if (waiting != null && eventCapacity() > 0) {
+            connection.touch();
+        }
+    }
+
+    void clear() {
+        waiting = null;
+    }
+}

@@ -1,0 +1,232 @@
+package io.synap.server.transport.websocket;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.core.node.LeaderTracker.Server;
+import io.synap.server.transport.websocket.ForwardingHeader.ReplyHeader;
+import io.vertx.core.Future;
+import io.vertx.core.http.UpgradeRejectedException;
+import io.vertx.core.http.WebSocket;
+import io.vertx.core.http.WebSocketFrame;
+import io.vertx.core.internal.http.WebSocketInternal;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A WebSocket that forwards one client's requests to the leader of another shard group. Confined to the event loop of
+ * that client. Requests, answers and events are binary messages that have the client's subprotocol inside, so none of
+ * them is parsed here. Text messages say what they belong to, see {@link ForwardingHeader}. The other end is a {@link ForwardingLinkServer}.
+ */
+final class ForwardingLinkClient {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ForwardingLinkClient.class);
+    private static final int UNAUTHORIZED = 401;
+    private static final long NO_ANSWER = -1;
+
+    /** The shards of the requests that are in flight; bit i is shard i. */
+    long busyShards;
+
+    /** The shards for which the other end returns all requests. */
+    long closedShards;
+
+    private final WebSocketConnection connection;
+    private final ShardGroupForwarder owner;
+    private final LeaderRouter route;
+    private final Runnable end = this::lost;
+    private @Nullable WebSocket socket;
+
+    /** The last command with which the client has logged in there. */
+    private byte @Nullable [] login;
+
+    /** The number of the request whose answer arrives next. */
+    private long answering = NO_ANSWER;
+
+    /** The large reply that arrives, or that has arrived last. */
+    private @Nullable ForwardedReplyFragments fragments;
+
+    private boolean refused;
+    private boolean unflushed;
+    private boolean paused;
+    private boolean closed;
+
+    ForwardingLinkClient(WebSocketConnection connection, ShardGroupForwarder owner) {
+        this.connection = connection;
+        this.owner = owner;
+        this.route = connection.loop().groupSockets().route();
+    }
+
+    void connect(Server leader) {
+        Future<WebSocket> opening = connection
+                .loop()
+                .groupSockets()
+                .open(
+                        leader,
+                        connection.upgrade(),
+                        connection.codec().subprotocol(),
+                        connection.commands().login() == null);
+        LeaderRouter.open(opening, opened -> opened(opened, leader), WebSocket::close, () -> {
+            refused = opening.cause() instanceof UpgradeRejectedException answer && answer.getStatus() == UNAUTHORIZED;
+            closed = true;
+            owner.unreachable(this);
+        });
+    }
+
+    private void opened(WebSocket opened, Server leader) {
+        if (closed) {
+            var _ = opened.close();
+            return;
+        }
+        socket = opened;
+        opened.frameHandler(this::received);
+        opened.exceptionHandler(broken -> {
+            LOG.debug("the connection to group {} has failed", leader.group(), broken);
+            lost();
+        });
+        opened.closeHandler(ended -> lost());
+        route.add(end, leader);
+        connection.touch();
+    }
+
+    boolean isOpen() {
+        return socket != null && !closed;
+    }
+
+    /** Whether the other group has not accepted the credentials of the client. */
+    boolean isRefused() {
+        return refused;
+    }
+
+    /** Repeats the client's latest login there, so that its subscriptions outlast an earlier token. */
+    @SuppressWarnings("ReferenceEquality") // Each login has its own array.
+    void renewLogin() {
+        byte[] latest = connection.commands().login();
+        if (isOpen() && latest != null && latest != login) {
+            login = latest;
+            send(ForwardingHeader.LOGIN, latest);
+        }
+    }
+
+    /** Writes a request. {@link #flush} must follow. */
+    void send(ForwardingHeader forwardingHeader, byte[] request) {
+        ChannelHandlerContext context = context();
+        var _ = context.write(new TextWebSocketFrame(forwardingHeader.text()), context.voidPromise());
+        var _ = context.write(new BinaryWebSocketFrame(Unpooled.wrappedBuffer(request)), context.voidPromise());
+        unflushed = true;
+    }
+
+    private ChannelHandlerContext context() {
+        if (!(socket instanceof WebSocketInternal open)) {
+            throw new IllegalStateException("the link is not open");
+        }
+        return open.channelHandlerContext();
+    }
+
+    void flush() {
+        if (unflushed) {
+            unflushed = false;
+            context().flush();
+        }
+    }
+
+    private void received(WebSocketFrame frame) {
+        if (closed) {
+            return;
+        }
+        try {
+            if (frame.isText()) {
+                marked(frame.textData());
+            } else if (frame.isBinary() || frame.isContinuation()) {
+                deliver(frame);
+            }
+        } catch (RuntimeException fault) {
+            connection.failed(fault);
+        }
+        connection.touch();
+        WebSocket open = socket;
+        if (open != null && !closed && !paused && mustPause()) {
+            paused = true;
+            open.pause();
+        }
+    }
+
+    private void marked(String text) {
+        long number = ReplyHeader.number(text);
+        switch (ReplyHeader.of(text)) {
+            case ANSWER -> answering = number;
+            case RETURNED -> owner.returned(this, number, ReplyHeader.shard(text));
+            case OVERLOADED -> owner.fail(number, ErrorCode.OVERLOADED);
+            case ENDED -> owner.ended(number);
+        }
+    }
+
+    private void deliver(WebSocketFrame frame) {
+        byte[] content = frame.binaryData().getBytes();
+        if (frame.isBinary()) {
+            fragments = frame.isFinal()
+                    ? null
+                    : new ForwardedReplyFragments(connection.codec().isBinary());
+        }
+        ForwardedReplyFragments large = fragments;
+        if (large == null) {
+            connection.output().forwarded(content);
+        } else {
+            large.add(content, frame.isFinal());
+            if (frame.isBinary()) {
+                connection.output().forwarded(large);
+            }
+        }
+        if (frame.isFinal() && answering != NO_ANSWER) {
+            owner.answered(answering);
+            answering = NO_ANSWER;
+        }
+    }
+
+    /** The output behind a large reply cannot be sent before its end, so it must not stop that reply. */
+    private boolean mustPause() {
+        ForwardedReplyFragments large = fragments;
+        if (large != null && (large.hasFrames() || !large.isComplete())) {
+            return large.hasFrames();
+        }
+        return connection.events().eventCapacity() == 0;
+    }
+
+    /** Reads again if the client has taken enough. */
+    void resume() {
+        WebSocket open = socket;
+        if (paused && open != null && !closed && !mustPause()) {
+            paused = false;
+            // In a separate task, because frames can arrive at once.
+            connection.executor().execute(() -> {
+                if (!paused && !closed) {
+                    open.resume();
+                }
+            });
+        }
+    }
+
+    private void lost() {
+        WebSocket open = socket;
+        if (!closed && open != null) {
+            Short code = open.closeStatusCode();
+            close();
+            owner.lost(this, code == null ? CloseCode.ABNORMAL : code);
+        }
+    }
+
+    void close() {
+        if (isOpen()) {
+            route.remove(end);
+            // Without a closing handshake, because the other group may not answer.
+            var _ = context().pipeline().firstContext().close();
+        }
+        closed = true;
+        if (fragments != null) {
+            fragments.cut();
+        }
+    }
+}

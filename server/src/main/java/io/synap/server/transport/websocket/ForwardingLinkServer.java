@@ -1,0 +1,107 @@
+package io.synap.server.transport.websocket;
+
+import io.synap.server.transport.websocket.ForwardingHeader.ReplyHeader;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The server side of a {@link ForwardingLinkClient} in the group that executes its requests. Confined to its event loop.
+ *
+ * <p>It returns a request that it cannot execute, and never forwards it. It then returns all later requests for the
+ * same shards too, until a header reopens them. Otherwise one of them could overtake the first when the shard arrives.
+ */
+final class ForwardingLinkServer {
+
+    private final WebSocketConnection connection;
+
+    /** Those whose requests have not started. */
+    private final ArrayDeque<ForwardingHeader> headers = new ArrayDeque<>(2);
+
+    /** The numbers of the headers that have opened subscriptions, by their names. */
+    private final Map<String, Long> subscriptions = new HashMap<>();
+
+    private long closedShards;
+    private boolean loggingIn;
+
+    ForwardingLinkServer(WebSocketConnection connection) {
+        this.connection = connection;
+    }
+
+    void announced(byte[] text) {
+        headers.add(ForwardingHeader.parse(text));
+    }
+
+    /** Whether the next request must wait, because it belongs to the identity that is being checked. */
+    boolean isLoggingIn() {
+        return loggingIn;
+    }
+
+    /** The header of the next request; null if that request was returned. */
+    @Nullable
+    ForwardingHeader admit() {
+        ForwardingHeader forwardingHeader = headers.remove();
+        closedShards &= ~forwardingHeader.reopened();
+        if ((closedShards & forwardingHeader.shards()) != 0) {
+            returnToSender(forwardingHeader, Long.numberOfTrailingZeros(closedShards & forwardingHeader.shards()));
+            return null;
+        }
+        loggingIn = forwardingHeader.isLogin();
+        return forwardingHeader;
+    }
+
+    void returnToSender(ForwardingHeader forwardingHeader, int shard) {
+        closedShards |= forwardingHeader.shards();
+        send(ReplyHeader.RETURNED.text(forwardingHeader.number(), shard));
+    }
+
+    /** The next request could not be read. The other group has read it, so only memory can be missing. */
+    void unreadable() {
+        ForwardingHeader forwardingHeader = headers.remove();
+        if (forwardingHeader.isLogin()) {
+            loggedIn(false);
+        } else {
+            send(ReplyHeader.OVERLOADED, forwardingHeader.number());
+        }
+    }
+
+    void loggedIn(boolean succeeded) {
+        loggingIn = false;
+        if (!succeeded) {
+            connection.close(CloseCode.UNAUTHENTICATED, "the client is not authenticated");
+        }
+    }
+
+    /**
+     * Announces the answer, which must be written next.
+     *
+     * @param opened the name of the subscription that the request has opened; null for none
+     */
+    void answers(ForwardingHeader forwardingHeader, @Nullable String opened) {
+        if (opened != null) {
+            subscriptions.put(opened, forwardingHeader.number());
+        } else if (!forwardingHeader.subscription().isEmpty()) {
+            send(ReplyHeader.ENDED, forwardingHeader.number());
+        }
+        send(ReplyHeader.ANSWER, forwardingHeader.number());
+    }
+
+    void ended(String subscription) {
+        Long number = subscriptions.remove(subscription);
+        if (number != null) {
+            send(ReplyHeader.ENDED, number);
+        }
+    }
+
+    private void send(ReplyHeader mark, long number) {
+        send(mark.text(number, 0));
+    }
+
+    private void send(byte[] mark) {
+        if (!connection.isClosing()) {
+            connection.output().echo(false, mark);
+            connection.flush(0);
+        }
+    }
+}

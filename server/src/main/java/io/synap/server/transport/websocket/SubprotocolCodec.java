@@ -1,0 +1,134 @@
+package io.synap.server.transport.websocket;
+
+import io.netty.buffer.ByteBuf;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.SessionId;
+import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.value.BufferedResultEncoder;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.LargeValueBody;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes commands, replies and events as WebSocket messages. Each subprotocol has one codec. Thread-safe; it writes
+ * into outputs of the caller.
+ */
+public interface SubprotocolCodec {
+    /** One command of a message. Immutable. */
+    interface Request {
+        /** The client's id for the request, for the log; null if there is none. */
+        @Nullable
+        String id();
+
+        /** The command's name; empty if there is none. */
+        String command();
+
+        /**
+         * The arguments.
+         *
+         * @throws SynapException INVALID_ARGUMENT if they are not an object
+         */
+        JsonObjectReader payload();
+
+        /**
+         * The request's place in a session; null if it has no number.
+         *
+         * @param current the session that the connection named last
+         * @throws SynapException INVALID_ARGUMENT
+         */
+        @Nullable
+        IdempotentRequest session(SessionId current);
+
+        /**
+         * What must be certain about the command's writes before it is answered.
+         *
+         * @throws SynapException INVALID_ARGUMENT
+         */
+        DurabilityRequirement durability();
+
+        /** The trace context that the client has sent with the command; null for none. */
+        @Nullable
+        String traceparent();
+
+        /**
+         * A message with only this request.
+         *
+         * @param current the session that the connection named last
+         */
+        byte[] alone(SessionId current);
+
+        /** The arguments of short commands in the hivellm/synap-compatible API, which are beside the name. */
+        default JsonObjectReader all() {
+            return payload();
+        }
+    }
+
+    /**
+     * A decoded message.
+     *
+     * @param session the session of this and later requests; NONE to keep the current one
+     * @param requests in the order of execution
+     */
+    record Message(SessionId session, List<Request> requests) {}
+
+    /** A large reply that is written in parts. Confined to its event loop. */
+    interface Parts {
+        /** Writes the next part, which may be empty. Returns true after the last one. */
+        boolean next(BufferedResultEncoder out);
+
+        void close();
+    }
+
+    /** The name in {@code Sec-WebSocket-Protocol}. */
+    String subprotocol();
+
+    /** Whether messages are binary in both directions. Otherwise they are text. */
+    boolean isBinary();
+
+    /** Whether one message can contain several replies and events. */
+    boolean supportsBatching();
+
+    /**
+     * Decodes a message. Any thread may call this.
+     *
+     * @throws SynapException MALFORMED if the message is invalid; none of its commands is executed
+     */
+    Message read(byte[] message);
+
+    BufferedResultEncoder newOutput(int initialBytes);
+
+    /** Writes what precedes a command's result. */
+    void begin(BufferedResultEncoder out, Request request);
+
+    /** Writes what follows a command's result, into the same output. */
+    void end(BufferedResultEncoder out, JsonObjectReader payload);
+
+    /**
+     * Writes an error reply into an empty output.
+     *
+     * @param request null if the message could not be decoded
+     */
+    void fail(BufferedResultEncoder out, @Nullable Request request, ErrorCode code, String detail);
+
+    /** Adds how many replicas have the command's writes to its complete reply. */
+    void addReplicaAcks(BufferedResultEncoder out, int count);
+
+    /** The reply of a command whose result is a large value. */
+    Parts large(Request request, JsonObjectReader payload, LargeValueBody body);
+
+    /**
+     * What precedes each event of one subscription.
+     *
+     * @param subscription its name; null if the connection has only this one
+     */
+    byte[] eventHead(@Nullable String subscription);
+
+    /** How many bytes {@link #writeEvent} will write. */
+    int eventBytes(byte[] head, SubscriptionEvent event);
+
+    void writeEvent(ByteBuf target, byte[] head, SubscriptionEvent event);
+}

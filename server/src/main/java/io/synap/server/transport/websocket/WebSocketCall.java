@@ -1,0 +1,120 @@
+package io.synap.server.transport.websocket;
+
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.ConnectionCommandCall;
+import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
+import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriberSession;
+import io.synap.server.core.hook.HookSession;
+import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.core.value.BufferedResultEncoder;
+import org.jspecify.annotations.Nullable;
+
+/** A call of a client on its WebSocket. Confined to its event loop. */
+abstract class WebSocketCall extends ConnectionCommandCall {
+    final WebSocketConnection connection;
+    private BufferedResultEncoder out;
+
+    WebSocketCall(WebSocketConnection connection) {
+        this.connection = connection;
+        this.out = connection.loop().output(connection.codec());
+    }
+
+    @Override
+    public long clientId() {
+        return connection.upgrade().id();
+    }
+
+    @Override
+    public ClientIdentity identity() {
+        return who().identity();
+    }
+
+    @Override
+    public ConnectionAuthState who() {
+        return connection.upgrade().client();
+    }
+
+    @Override
+    public @Nullable HookSession hookSession() {
+        return connection.upgrade().hookSession();
+    }
+
+    /** See {@link HookNamespaceAuthorizer#connect}. */
+    final void connect() {
+        HookSession hookSession = hookSession();
+        if (hookSession != null) {
+            HookNamespaceAuthorizer.connect(this, hookSession);
+        }
+    }
+
+    @Override
+    protected boolean follows(PermissionDomain domain, byte[] name) {
+        LiveSubscription ofPath = connection.pathSubscription();
+        return (ofPath != null && ofPath.follows(domain, name))
+                || connection.session().follow(domain, name);
+    }
+
+    @Override
+    public BufferedResultEncoder out() {
+        return out;
+    }
+
+    @Override
+    public SubscriberSession live() {
+        return connection.session();
+    }
+
+    @Override
+    protected CommandExecutor commandLoop() {
+        return connection.loop().commands();
+    }
+
+    /** Other calls write into the shared output before this one continues. */
+    @Override
+    protected void deferring() {
+        out = out.copy();
+        connection.commands().addDeferred(this);
+    }
+
+    @Override
+    protected void reset() {
+        closeLarge();
+        if (isDeferred()) {
+            out = connection.codec().newOutput(256);
+        } else {
+            out.clear();
+        }
+        resetStatus();
+    }
+
+    @Override
+    protected void awaitsLogCapacity(boolean waits) {
+        connection.commands().awaitsLogCapacity(this, waits);
+    }
+
+    @Override
+    protected void awaitsHook(boolean waits) {
+        connection.commands().awaitsHook(this, waits);
+    }
+
+    @Override
+    protected ConnectionBufferBudget unread() {
+        return connection.loop().budget();
+    }
+
+    @Override
+    protected boolean isGone() {
+        return connection.isClosing();
+    }
+
+    @Override
+    protected void abandon() {
+        closeLarge();
+        endSpan();
+        connection.commands().done(this);
+    }
+}

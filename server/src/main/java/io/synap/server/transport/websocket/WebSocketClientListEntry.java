@@ -1,0 +1,35 @@
+package io.synap.server.transport.websocket;
+
+import io.synap.server.transport.http.ProtocolUpgrade;
+import io.synap.server.transport.http.UpgradedConnection;
+import java.util.Map;
+
+/** A WebSocket in the list of connections. Thread-safe; its numbers may be slightly outdated. */
+record WebSocketClientListEntry(WebSocketConnection connection, ProtocolUpgrade upgrade) implements UpgradedConnection {
+    @Override
+    public void disconnect() {
+        connection.executor().execute(() -> connection.close(CloseCode.DISCONNECTED, "closed by an operator"));
+    }
+
+    @Override
+    public Map<String, Object> describe(long nowNanos) {
+        ConnectionActivity activity = connection.activity();
+        Map<String, Object> facts = describeClient(nowNanos);
+        facts.put("idle", Math.max(0, nowNanos - activity.receivedNanos()) / NANOS_PER_SECOND);
+        facts.put("path", upgrade.template());
+        facts.put("subprotocol", connection.codec().subprotocol());
+        facts.put("subscriptions", connection.subscriptions());
+        facts.put("unsent", activity.heldBytes());
+        return facts;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other;
+    }
+
+    @Override
+    public int hashCode() {
+        return Long.hashCode(upgrade.id());
+    }
+}

@@ -1,0 +1,393 @@
+package io.synap.server.transport.websocket;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.SessionId;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.value.BufferedResultEncoder;
+import io.synap.server.core.value.JsonHeapEstimate;
+import io.synap.server.core.value.ProtoFrameCodec;
+import java.util.ArrayDeque;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The command pipeline of one WebSocket, from message to replies. Confined to its event loop. */
+final class WebSocketCommandPipeline {
+    private static final RequestHeapBudget MEMORY = RequestHeapBudget.OF_PROCESS;
+
+    /** The memory of smaller messages is not counted. */
+    private static final int UNCOUNTED_BYTES_MAX = 1024;
+
+    /** Larger messages are decoded on a worker thread, because that takes milliseconds. */
+    private static final int READ_INLINE_BYTES_MAX = 256 * 1024;
+
+    private final WebSocketConnection connection;
+    private final SubprotocolCodec codec;
+    /** Commands that wait until earlier ones finish. */
+    private @Nullable ArrayDeque<Waiting> requests;
+    /** The counted memory of running commands; null when there is none. */
+    private @Nullable IdentityHashMap<WebSocketCall, MessageHeapReservation> memory;
+
+    /** The session that the client named last. */
+    private SessionId session = SessionId.NONE;
+
+    /** Null unless another group has opened the connection for one of its clients. */
+    private final @Nullable ForwardingLinkServer link;
+
+    /** Null until a request needs another group. */
+    private @Nullable ShardGroupForwarder forwarder;
+
+    /** The last command with which the client has logged in, for other groups; null if there was none. */
+    private byte @Nullable [] login;
+
+    private long executed;
+    private boolean parsing;
+    private boolean awaitingLogCapacity;
+    private int awaitingHook;
+    private int inFlight;
+    private @Nullable Set<WebSocketCall> deferred;
+
+    private record Waiting(
+            SubprotocolCodec.Request request, @Nullable MessageHeapReservation memory) {}
+
+    WebSocketCommandPipeline(WebSocketConnection connection, boolean forGroup) {
+        this.link = forGroup ? new ForwardingLinkServer(connection) : null;
+        this.connection = connection;
+        this.codec = connection.codec();
+    }
+
+    /** Whether the next command must wait. */
+    boolean isBlocked() {
+        return parsing
+                || isHeld()
+                || (forwarder != null && forwarder.isBlocked())
+                || (link != null && link.isLoggingIn())
+                || inFlight >= connection.loop().settings().commandsMax();
+    }
+
+    /** The path's subscription is being opened, or the connect hook is called. Commands wait for it. */
+    void subscriptionOpening() {
+        awaitingLogCapacity = true;
+        inFlight++;
+    }
+
+    void opened(WebSocketCall call) {
+        awaitingLogCapacity = false;
+        done(call);
+    }
+
+    /** Executes the commands of a message. */
+    void read(boolean binary, byte[] content) {
+        if (link != null && !binary) {
+            link.announced(content);
+            return;
+        }
+        boolean large = content.length > READ_INLINE_BYTES_MAX;
+        long bytes = large || content.length <= UNCOUNTED_BYTES_MAX ? 0 : heapBytes(content);
+        if (large || !MEMORY.takeToRead(bytes, 0)) {
+            readLater(content);
+            return;
+        }
+        SubprotocolCodec.Message read;
+        try {
+            read = codec.read(content);
+        } catch (SynapException wrong) {
+            MEMORY.release(bytes);
+            unreadable(wrong);
+            return;
+        }
+        execute(read, bytes);
+    }
+
+    private long heapBytes(byte[] content) {
+        return codec.isBinary() ? ProtoFrameCodec.heapBytes(content) : JsonHeapEstimate.bytesOf(content);
+    }
+
+    /** Decodes a message on a worker thread, after memory for it is reserved. */
+    private void readLater(byte[] content) {
+        if (!MEMORY.take(content.length)) {
+            unreadable(MEMORY.exhausted());
+            return;
+        }
+        parsing = true;
+        connection
+                .loop()
+                .runOnWorker(
+                        () -> heapBytes(content),
+                        (bytes, _) -> awaitMemory(content, bytes == null ? content.length : bytes));
+    }
+
+    /** Reserves the rest of the memory that a message needs. Its length is reserved already. */
+    private void awaitMemory(byte[] content, long bytes) {
+        int arrived = content.length;
+        if (bytes > MEMORY.bytesMax()) {
+            parsed(null, MEMORY.tooLarge(), arrived);
+            return;
+        }
+        MEMORY.await(bytes - arrived, arrived, connection.executor(), connection.executor(), refusal -> {
+            if (refusal != null || connection.isClosing()) {
+                parsed(null, refusal, refusal == null ? bytes : arrived);
+            } else {
+                connection.loop().runOnWorker(() -> codec.read(content), (read, wrong) -> parsed(read, wrong, bytes));
+            }
+        });
+    }
+
+    private void parsed(SubprotocolCodec.@Nullable Message read, @Nullable Throwable wrong, long bytes) {
+        parsing = false;
+        if (read == null || connection.isClosing()) {
+            MEMORY.release(bytes);
+        }
+        if (connection.isClosing()) {
+            return;
+        }
+        if (read != null) {
+            execute(read, bytes);
+        } else if (wrong instanceof SynapException known) {
+            unreadable(known);
+        } else {
+            connection.failed(wrong == null ? new IllegalStateException("nothing was read") : wrong);
+        }
+        connection.touch();
+    }
+
+    private void unreadable(SynapException wrong) {
+        if (link != null) {
+            link.unreadable();
+            return;
+        }
+        BufferedResultEncoder out = connection.loop().output(codec);
+        out.clear();
+        codec.fail(out, null, wrong.code(), String.valueOf(wrong.getMessage()));
+        connection.output().answer(out);
+    }
+
+    private void execute(SubprotocolCodec.Message read, long bytes) {
+        if (!read.session().isNone()) {
+            session = read.session();
+        }
+        int count = read.requests().size();
+        MessageHeapReservation taken = bytes == 0 ? null : new MessageHeapReservation(bytes, count);
+        if (taken != null && count == 0) {
+            taken.release();
+        }
+        for (SubprotocolCodec.Request request : read.requests()) {
+            if (requests != null || connection.isBlocked()) {
+                ArrayDeque<Waiting> queue = requests;
+                if (queue == null) {
+                    queue = new ArrayDeque<>(count);
+                    requests = queue;
+                }
+                queue.add(new Waiting(request, taken));
+            } else {
+                execute(request, taken);
+            }
+        }
+    }
+
+    private void execute(SubprotocolCodec.Request request, @Nullable MessageHeapReservation taken) {
+        ForwardingHeader forwardingHeader = link == null ? null : link.admit();
+        if (link == null || forwardingHeader != null) {
+            run(new WebSocketRequestCall(connection, request, session, ++executed, forwardingHeader), taken);
+        } else if (taken != null) {
+            taken.commandDone();
+        }
+    }
+
+    /** Executes a request that was meant for another group, because its shard is served here by now. */
+    void executeAgain(WebSocketRequestCall call) {
+        MessageHeapReservation taken = memory == null ? null : memory.remove(call);
+        call.abandon();
+        run(call.again(), taken);
+    }
+
+    private void run(WebSocketRequestCall call, @Nullable MessageHeapReservation taken) {
+        inFlight++;
+        if (taken != null) {
+            IdentityHashMap<WebSocketCall, MessageHeapReservation> all = memory;
+            if (all == null) {
+                all = new IdentityHashMap<>();
+                memory = all;
+            }
+            all.put(call, taken);
+        }
+        CommandExecutor commands = connection.loop().commands();
+        commands.trace(call);
+        commands.runner().run(call);
+    }
+
+    /** Executes commands that had to wait. Returns true if none is left. */
+    boolean executeWaiting() {
+        ArrayDeque<Waiting> queue = requests;
+        while (queue != null && !connection.isBlocked()) {
+            Waiting next = queue.poll();
+            if (next == null) {
+                requests = null;
+                return true;
+            }
+            execute(next.request(), next.memory());
+        }
+        return queue == null;
+    }
+
+    @Nullable
+    ForwardingLinkServer link() {
+        return link;
+    }
+
+    /** Forwards a request to another group. */
+    void forward(WebSocketRequestCall call, int shard, long shards) {
+        if (forwarder == null) {
+            forwarder = new ShardGroupForwarder(connection);
+        }
+        forwarder.add(call, shard, shards);
+        if (call.waits()) {
+            addDeferred(call);
+        }
+    }
+
+    /** Continues with the requests for other groups. */
+    void forward() {
+        if (forwarder != null) {
+            forwarder.turn();
+        }
+    }
+
+    /** See {@link ShardGroupForwarder#resume}. */
+    void resumeLinks() {
+        if (forwarder != null) {
+            forwarder.resume();
+        }
+    }
+
+    /** See {@link ShardGroupForwarder#shardsBefore}. */
+    long shardsBefore(long number) {
+        return forwarder == null ? 0 : forwarder.shardsBefore(number);
+    }
+
+    byte @Nullable [] login() {
+        return login;
+    }
+
+    void loggedIn(byte[] command) {
+        login = command;
+        connection.touch();
+    }
+
+    /** Whether a command waits for log capacity or for a hook, and no other may overtake it. */
+    boolean isHeld() {
+        return awaitingLogCapacity || awaitingHook > 0;
+    }
+
+    void addDeferred(WebSocketCall call) {
+        Set<WebSocketCall> all = deferred;
+        if (all == null) {
+            all = new LinkedHashSet<>();
+            deferred = all;
+        }
+        all.add(call);
+    }
+
+    /** Whether a command has been let in but is not answered yet, such as one that waits for a message. A login does not count. */
+    boolean hasDeferred() {
+        return deferred != null
+                && deferred.stream().anyMatch(each -> !each.commandName().equals("connection.auth"));
+    }
+
+    void done(WebSocketCall call) {
+        inFlight--;
+        MessageHeapReservation taken = memory == null ? null : memory.remove(call);
+        if (taken != null) {
+            taken.commandDone();
+        }
+        Set<WebSocketCall> all = deferred;
+        if (all != null) {
+            all.remove(call);
+            if (all.isEmpty()) {
+                deferred = null;
+            }
+        }
+    }
+
+    void awaitsLogCapacity(WebSocketCall call, boolean waits) {
+        awaitingLogCapacity = waits;
+        if (waits) {
+            addDeferred(call);
+        } else {
+            connection.touch();
+        }
+    }
+
+    void awaitsHook(WebSocketCall call, boolean waits) {
+        awaitingHook += waits ? 1 : -1;
+        if (waits) {
+            addDeferred(call);
+        } else if (connection.isClosing()) {
+            releaseMemory();
+        } else {
+            connection.touch();
+        }
+    }
+
+    /** Sends the reply of a command. */
+    void answered(WebSocketCall call, SubprotocolCodec.@Nullable Parts large, long position) {
+        done(call);
+        if (connection.isClosing()) {
+            if (large != null) {
+                large.close();
+            }
+            return;
+        }
+        if (large == null) {
+            connection.output().answer(call.out());
+            if (call.out().size() > ConnectionActivity.SPARED_BYTES) {
+                connection.accountLargeReply();
+            }
+        } else {
+            connection.output().large(large);
+        }
+        connection.flush(position);
+    }
+
+    /** A command without a reply has finished. An error is sent as an event. */
+    void executed(WebSocketCall call, @Nullable SubscriptionEvent error) {
+        done(call);
+        if (error != null) {
+            connection.events().event(codec.eventHead(null), error);
+        }
+        if (!connection.inTurn()) {
+            connection.touch();
+        }
+    }
+
+    /** Drops the waiting commands and cancels the running ones, because the client has left. */
+    void cancelAll() {
+        if (forwarder != null) {
+            forwarder.close();
+        }
+        if (requests != null) {
+            for (Waiting each : requests) {
+                if (each.memory() != null) {
+                    each.memory().commandDone();
+                }
+            }
+            requests = null;
+        }
+        releaseMemory();
+        Set<WebSocketCall> all = deferred;
+        if (all != null) {
+            List.copyOf(all).forEach(WebSocketCall::clientDisconnected);
+        }
+    }
+
+    /** A command that waits for a hook keeps its message after the client has left, so it counts until then. */
+    private void releaseMemory() {
+        if (memory != null && awaitingHook == 0) {
+            memory.values().forEach(MessageHeapReservation::release);
+        }
+    }
+}

@@ -1,0 +1,485 @@
+package io.synap.server.transport.websocket;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.server.core.dispatch.ConnectionEventSink;
+import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionRegistry;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.hook.HookClient;
+import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.ProtocolUpgrade;
+import io.synap.server.transport.http.ShardGroupConnector;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One client's WebSocket: reads messages, executes their commands, and stops reading when too much is pending. Confined
+ * to its event loop, except where noted. While it is idle it holds no buffer.
+ */
+final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocketFrameReader.Receiver {
+    private static final Logger LOG = LoggerFactory.getLogger(WebSocketConnection.class);
+
+    /** What another group can add to a message when it forwards it. */
+    private static final int SESSION_BYTES_MAX = 32;
+
+    private final WebSocketEndpoint loop;
+    private final SubprotocolCodec codec;
+    private final WebSocketFrameReader reader;
+    private final WebSocketInputQueue input;
+    private final @Nullable PerMessageDeflate deflation;
+    private final boolean echo;
+    private final ProtocolUpgrade upgrade;
+    private final WebSocketClientListEntry listed;
+    private final SubscriptionRegistry session = new SubscriptionRegistry(new WebSocketSubscriber(this));
+    private final ChannelHandlerContext context;
+    private final WebSocketOutput output;
+    private final ClosingHandshake closing;
+    private final ConnectionActivity activity;
+    private final WebSocketCommandPipeline commands;
+    private final EventFlowControl events;
+
+    private @Nullable ConnectionEventSink pathSink;
+    private ApiDialect dialect = ApiDialect.REST;
+
+    private long bytesAfterTurn;
+    private boolean hasLargeReply;
+    private boolean inTurn;
+    private boolean touched;
+    private boolean disconnected;
+
+    WebSocketConnection(
+            WebSocketEndpoint loop,
+            SubprotocolCodec codec,
+            @Nullable PerMessageDeflate deflation,
+            HttpServerExchange exchange,
+            boolean echo) {
+        this.loop = loop;
+        this.codec = codec;
+        this.deflation = deflation;
+        this.echo = echo;
+        boolean forGroup = ShardGroupConnector.isLink(exchange);
+        this.reader = new WebSocketFrameReader(
+                loop.settings().messageBytesMax() + (forGroup ? SESSION_BYTES_MAX : 0), deflation);
+        this.input = new WebSocketInputQueue(this, reader);
+        this.upgrade = exchange.upgrade();
+        this.listed = new WebSocketClientListEntry(this, upgrade);
+        this.context = ProtocolUpgrade.prepare(exchange, this);
+        this.output = new WebSocketOutput(loop, context, codec, deflation, forGroup, this::touch);
+        this.closing = new ClosingHandshake(context, output);
+        this.commands = new WebSocketCommandPipeline(this, forGroup);
+        this.events = new EventFlowControl(this);
+        this.activity = new ConnectionActivity(loop.settings(), System.nanoTime());
+    }
+
+    /** Answers the handshake, and opens the path's subscription if it has one. */
+    void open(byte[] response, @Nullable SubscriptionRoute path, FieldSchema query, HttpServerExchange exchange) {
+        HookClient hookClient = loop.commands().hookClient();
+        if (hookClient != null) {
+            upgrade.hookSession(hookClient, exchange);
+        }
+        WebSocketCall call =
+                path == null ? ConnectHookCall.ifDue(this) : new PathSubscribeCall(this, path, query, exchange);
+        // Commands wait for this call.
+        if (call != null) {
+            commands.subscriptionOpening();
+        }
+        upgrade.complete(exchange, this, response, listed);
+        if (call != null) {
+            dialect = call.dialect();
+            loop.commands().runner().run(call);
+        }
+        touch();
+    }
+
+    WebSocketEndpoint loop() {
+        return loop;
+    }
+
+    ProtocolUpgrade upgrade() {
+        return upgrade;
+    }
+
+    SubprotocolCodec codec() {
+        return codec;
+    }
+
+    WebSocketOutput output() {
+        return output;
+    }
+
+    WebSocketCommandPipeline commands() {
+        return commands;
+    }
+
+    EventFlowControl events() {
+        return events;
+    }
+
+    SubscriptionRegistry session() {
+        return session;
+    }
+
+    EventExecutor executor() {
+        return context.executor();
+    }
+
+    boolean inTurn() {
+        return inTurn;
+    }
+
+    boolean isClosing() {
+        return closing.isStarted() || disconnected;
+    }
+
+    /** Whether the connection has ended, or the client has sent its close frame. */
+    boolean isClosed() {
+        return disconnected || closing.isClientClosed();
+    }
+
+    ApiDialect dialect() {
+        return dialect;
+    }
+
+    /** The subscription of the connection's path; null on {@code /ws}. */
+    @Nullable
+    LiveSubscription pathSubscription() {
+        ConnectionEventSink own = pathSink;
+        return own == null ? null : own.subscription();
+    }
+
+    // Reading.
+
+    @Override
+    public void channelRead(ChannelHandlerContext own, Object message) {
+        if (!(message instanceof ByteBuf in) || isClosed()) {
+            // The end of the HTTP request, or what a client sends after its close frame.
+            ReferenceCountUtil.release(message);
+            return;
+        }
+        activity.received(System.nanoTime());
+        loop.metrics().received(0, in.readableBytes());
+        inTurn = true;
+        loop.commands().runner().beginBatch();
+        try {
+            input.add(in);
+        } catch (ProtocolViolation violation) {
+            violated(violation);
+        } catch (Throwable fault) {
+            failed(fault);
+        } finally {
+            in.release();
+            loop.commands().runner().endBatch();
+            inTurn = false;
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext own) {
+        endTurn();
+    }
+
+    @Override
+    public boolean accepts() {
+        return !isBlocked();
+    }
+
+    @Override
+    public boolean understands(boolean binary) {
+        return echo || commands.link() != null || binary == codec.isBinary();
+    }
+
+    @Override
+    public void ping(byte[] payload) {
+        if (!closing.isStarted()) {
+            output.control(WebSocketFrameHeader.PONG, payload);
+        }
+    }
+
+    @Override
+    public void closed(int code, String reason) {
+        closing.clientClosed();
+        if (!closing.isStarted()) {
+            closing.start(code, "");
+            cancelAll();
+        }
+    }
+
+    @Override
+    public void message(boolean binary, byte[] content) {
+        loop.metrics().received(1, 0);
+        if (closing.isStarted()) {
+            return;
+        }
+        if (echo) {
+            output.echo(binary, content);
+        } else {
+            commands.read(binary, content);
+        }
+    }
+
+    /** Whether further commands must wait. */
+    boolean isBlocked() {
+        long unreadMax = loop.budget().isNearlyFull()
+                ? ConnectionActivity.SPARED_BYTES / 2
+                : loop.settings().outputBytesMax() / 2;
+        return !closing.isStarted() && (commands.isBlocked() || output.bytes() > unreadMax);
+    }
+
+    /** The path's subscription is open. */
+    void opened(PathSubscribeCall call, ConnectionEventSink outlet, SubscriptionEvent connected, long position) {
+        commands.opened(call);
+        if (isClosing()) {
+            outlet.close();
+            return;
+        }
+        pathSink = outlet;
+        output.event(codec.eventHead(null), connected);
+        flush(position);
+    }
+
+    /** The path's subscription could not be opened, or the connect hook has not allowed the client. */
+    void refuse(WebSocketCall call, ErrorCode code, String reason) {
+        commands.opened(call);
+        close(CloseCode.of(code), reason);
+    }
+
+    /** Sends the output once the log is synced up to this position. */
+    void flush(long position) {
+        output.await(position);
+        if (!inTurn) {
+            touch();
+        }
+    }
+
+    // Turns.
+
+    /** Schedules a turn after the current work of the event loop. */
+    void touch() {
+        if (!touched && !disconnected) {
+            touched = true;
+            loop.touch(this);
+        }
+    }
+
+    /** Continues waiting commands, input and subscriptions. */
+    void turn() {
+        touched = false;
+        if (disconnected) {
+            return;
+        }
+        inTurn = true;
+        loop.commands().runner().beginBatch();
+        try {
+            commands.forward();
+            if (commands.executeWaiting()) {
+                input.read();
+            }
+            events.resumeStarved();
+        } catch (ProtocolViolation violation) {
+            violated(violation);
+        } catch (Throwable fault) {
+            failed(fault);
+        } finally {
+            loop.commands().runner().endBatch();
+            inTurn = false;
+        }
+        endTurn();
+    }
+
+    private void endTurn() {
+        if (disconnected) {
+            return;
+        }
+
+        output.endTurn();
+        closing.finish();
+        checkBuffers();
+        events.retry();
+        commands.resumeLinks();
+        boolean read = !isBlocked() && input.isEmpty();
+        context.channel().config().setAutoRead(read);
+        if (read) {
+            activity.readingResumed();
+        } else {
+            activity.readingPaused();
+        }
+    }
+
+    /** Counts a large reply at once, because other commands run before the end of the turn. */
+    void accountLargeReply() {
+        hasLargeReply = true;
+        account();
+    }
+
+    private void account() {
+        long now = output.bytes() + reader.heldBytes() + (deflation == null ? 0 : deflation.heldBytes());
+        loop.budget().changed(now - activity.heldBytes());
+        activity.heldBytes(now);
+    }
+
+    /** Replies were admitted before their commands, so only events and input can exceed a limit. */
+    private void checkBuffers() {
+        account();
+        long before = bytesAfterTurn;
+        long now = activity.heldBytes();
+        bytesAfterTurn = now;
+        hasLargeReply &= output.bytes() > ConnectionActivity.SPARED_BYTES;
+        boolean isUnadmitted = events.takeSent() || echo || reader.heldBytes() > ConnectionActivity.SPARED_BYTES;
+        if (!isUnadmitted || hasLargeReply || now <= before || closing.isStarted()) {
+            return;
+        }
+        WebSocketSettings settings = loop.settings();
+        if (now > settings.outputBytesMax() && before > settings.outputBytesMax() / 2) {
+            slow("websocket.output_bytes_max is exceeded");
+        } else if (now > ConnectionActivity.SPARED_BYTES && loop.budget().isExceeded()) {
+            slow("websocket.buffers_bytes_max is exceeded");
+        }
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext own) {
+        if (own.channel().isWritable()) {
+            touch();
+        }
+    }
+
+    /** Checks all timeouts. Called periodically. */
+    void sweep(long now) {
+        if (closing.isStarted()) {
+            closing.checkTimeout(now);
+            return;
+        }
+        if (!isStillAllowed(now)) {
+            return;
+        }
+        long unsent = output.unsentBytes();
+        if (unsent > 0) {
+            activity.restartIdle(now);
+        } else if (activity.isPingDue(now)) {
+            output.control(WebSocketFrameHeader.PING, new byte[0]);
+            output.flush();
+        }
+        events.retry();
+        commands.resumeLinks();
+        if (activity.isStalled(now, unsent, output.sentBytes(), loop.budget().isNearlyFull())) {
+            slow("the client read nothing for too long (websocket.stall_seconds)");
+        } else if (activity.isIdle(now)) {
+            close(CloseCode.IDLE, "the client sent nothing for too long (websocket.idle_timeout_seconds)");
+        }
+    }
+
+    /**
+     * Closes the connection of a client that is not authenticated in time, or whose subscriptions and waiting commands were
+     * allowed by other permissions.
+     */
+    private boolean isStillAllowed(long now) {
+        ConnectionAuthState client = upgrade.client();
+        boolean changed = client.hasChanged();
+        if (!client.identity().isValid() && (changed || activity.isLoginOverdue(now))) {
+            close(CloseCode.UNAUTHENTICATED, "the client is not authenticated");
+        } else if (changed && (subscriptions() > 0 || commands.hasDeferred())) {
+            close(CloseCode.UNAUTHENTICATED, "the permissions of the client have changed");
+        }
+        return !closing.isStarted();
+    }
+
+    // Closing.
+
+    /** Closes the connection because the server stops. A former leader cannot send what waits for a majority. */
+    void stop() {
+        close(CloseCode.GOING_AWAY, "the server stops");
+        if (loop.hasSteppedDown() && output.awaitsLog()) {
+            closing.abort();
+        }
+    }
+
+    private void slow(String reason) {
+        loop.metrics().slowConsumer();
+        LOG.warn("WebSocket {} from {} closed: {}", upgrade.id(), upgrade.address(), reason);
+        close(CloseCode.SLOW_CONSUMER, reason);
+    }
+
+    private void violated(ProtocolViolation violation) {
+        LOG.debug("WebSocket {}: {}", upgrade.id(), violation.reason());
+        close(violation.code(), violation.reason());
+        // Later input cannot be parsed.
+        closing.clientClosed();
+        input.release();
+    }
+
+    /** Starts the closing handshake, after all earlier output. */
+    void close(int code, String reason) {
+        if (isClosing()) {
+            return;
+        }
+        closing.start(code, reason);
+        cancelAll();
+        if (!inTurn) {
+            touch();
+        }
+    }
+
+    /** Cancels everything that is done for the client. */
+    private void cancelAll() {
+        session.close();
+        ConnectionEventSink own = pathSink;
+        pathSink = null;
+        if (own != null) {
+            own.close();
+        }
+        events.clear();
+        commands.cancelAll();
+    }
+
+    /** Closes the connection after an unexpected error. */
+    void failed(Throwable cause) {
+        if (cause instanceof IOException reset) {
+            LOG.debug("WebSocket {}: {}", upgrade.id(), reset.getMessage());
+            closing.abort();
+            return;
+        }
+        LOG.error("WebSocket {} closed after an error", upgrade.id(), cause);
+        output.release();
+        close(CloseCode.UNEXPECTED, "an unexpected error; see the log of the server");
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext own, Throwable cause) {
+        failed(cause);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext own) {
+        if (disconnected) {
+            return;
+        }
+        disconnected = true;
+        cancelAll();
+        input.release();
+        output.release();
+        loop.budget().changed(-activity.heldBytes());
+        activity.heldBytes(0);
+        loop.metrics().closed(closing.code());
+        loop.closed(this);
+        upgrade.closed(listed);
+    }
+
+    ConnectionActivity activity() {
+        return activity;
+    }
+
+    int subscriptions() {
+        return session.size() + (pathSink == null ? 0 : 1);
+    }
+}

@@ -1,0 +1,275 @@
+package io.synap.server.transport.websocket;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.value.BufferedResultEncoder;
+import io.synap.server.transport.http.HttpRoute;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.ShardGroupConnector;
+import io.synap.server.transport.http.SubscriptionPrechecks;
+import io.synap.server.transport.http.SubscriptionTransport;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The WebSockets of one event loop, and what they share. Confined to that event loop. */
+public final class WebSocketEndpoint implements SubscriptionTransport {
+    private static final long SWEEP_MILLIS = 1_000;
+    /** How long clients have to answer the closing handshake when the server stops. */
+    private static final long STOP_MILLIS_MAX = 2_000;
+
+    private static final int SCRATCH_BYTES = 16 * 1024;
+    private static final int STAGED_BYTES_MAX = 256 * 1024;
+    private static final String PREFIX = "/api/v1";
+
+    private final Loop loop;
+    private final WebSocketMetricsRecorder metrics;
+    private final WebSocketSettings settings;
+    private final ConnectionBufferBudget budget;
+    /** The first is the default. */
+    private final List<SubprotocolCodec> codecs;
+
+    private final Set<WebSocketConnection> connections = new LinkedHashSet<>();
+    private final ArrayDeque<WebSocketConnection> touched = new ArrayDeque<>();
+    private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> scratch = new IdentityHashMap<>();
+    private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> largeScratch = new IdentityHashMap<>();
+    private ByteBuf staging = Unpooled.buffer(SCRATCH_BYTES);
+    private @Nullable MessageCompressor deflate;
+    private boolean turning;
+    private @Nullable Promise<Void> stopped;
+
+    /** @param budget limits the buffers of the connections of all event loops */
+    public WebSocketEndpoint(
+            Loop loop, WebSocketSettings settings, ConnectionBufferBudget budget, WebSocketMetricsRecorder metrics) {
+        this.loop = loop;
+        this.codecs = List.of(new JsonCodec(isMember()), new ProtoCodec());
+        this.metrics = metrics;
+        this.settings = settings;
+        this.budget = budget;
+        loop.vertx().setPeriodic(SWEEP_MILLIS, timer -> sweepAll(System.nanoTime()));
+    }
+
+    /** The routes that accept WebSockets: {@code /ws}, and the paths that also open a subscription. */
+    @Override
+    public List<HttpRoute> upgrades(List<SubscriptionRoute> paths) {
+        List<HttpRoute> routes = new ArrayList<>();
+        add(
+                routes,
+                HttpRoute.get("/ws", exchange -> upgrade(exchange, null, FieldSchema.NONE, false))
+                        .command("server.connect", "Commands and subscriptions."));
+        if (settings.echo()) {
+            add(
+                    routes,
+                    HttpRoute.get("/ws/echo", exchange -> upgrade(exchange, null, FieldSchema.NONE, true))
+                            .command("server.connect", "Sends back each message."));
+        }
+        for (SubscriptionRoute path : paths) {
+            if (path.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
+                FieldSchema query = FieldSchema.of((path.query() + " credit?:integer").strip());
+                add(
+                        routes,
+                        HttpRoute.get(path.template(), exchange -> upgrade(exchange, path, query, false))
+                                .command(path.command(), path.about())
+                                .inDialect(path.dialect())
+                                .behind(exchange -> isKnown(exchange, path, query)));
+            }
+        }
+        return routes;
+    }
+
+    /** Accepts a client before the check of its permissions if the connect hook decides them. A page cannot read a refused handshake. */
+    private boolean isKnown(HttpServerExchange exchange, SubscriptionRoute path, FieldSchema query) {
+        if (!SubscriptionPrechecks.needsHook(exchange)) {
+            return true;
+        }
+        upgrade(exchange, path, query, false);
+        return false;
+    }
+
+    private static void add(List<HttpRoute> routes, HttpRoute route) {
+        routes.add(route);
+        if (!route.template().startsWith(PREFIX)) {
+            routes.add(route.at(PREFIX + route.template()));
+        }
+    }
+
+    private void upgrade(
+            HttpServerExchange exchange, @Nullable SubscriptionRoute path, FieldSchema query, boolean echo) {
+        String accept = WebSocketOpeningHandshake.check(
+                exchange.request().version(), exchange.request().headers());
+        if (stopped != null) {
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        }
+        if (budget.isExceeded()) {
+            throw LimitHitCounter.WEBSOCKET_BUFFERS.refuses(
+                    new SynapException(ErrorCode.OVERLOADED, "websocket.buffers_bytes_max is exceeded; retry later"));
+        }
+        if (path != null) {
+            SubscriptionPrechecks.ensureServed(exchange, path);
+        }
+        List<String> asked = exchange.request().headers().getAll("sec-websocket-protocol");
+        SubprotocolCodec chosen = WebSocketOpeningHandshake.subprotocol(asked, codecs);
+        PerMessageDeflate deflation = settings.compression()
+                ? PerMessageDeflate.accept(exchange.request().headers().getAll("sec-websocket-extensions"), deflate())
+                : null;
+        byte[] response = WebSocketOpeningHandshake.response(
+                accept, chosen == null ? null : chosen.subprotocol(), deflation == null ? null : deflation.answer());
+        SubprotocolCodec codec = chosen == null ? codecs.getFirst() : chosen;
+        WebSocketConnection connection = new WebSocketConnection(this, codec, deflation, exchange, echo);
+        connections.add(connection);
+        metrics().opened();
+        connection.open(response, path, query, exchange);
+    }
+
+    private MessageCompressor deflate() {
+        MessageCompressor shared = deflate;
+        if (shared == null) {
+            shared = new MessageCompressor();
+            deflate = shared;
+        }
+        return shared;
+    }
+
+    WebSocketSettings settings() {
+        return settings;
+    }
+
+    ConnectionBufferBudget budget() {
+        return budget;
+    }
+
+    WebSocketMetricsRecorder metrics() {
+        return metrics;
+    }
+
+    ShardGroupConnector groupSockets() {
+        return loop.groups();
+    }
+
+    /** Whether this server is a member of a cluster, which can get further groups at any time. */
+    boolean isMember() {
+        return loop.node().leadership() != null;
+    }
+
+    CommandExecutor commands() {
+        return loop.commands();
+    }
+
+    /** The log position up to which replies may be sent. */
+    long synced() {
+        return loop.node().synced();
+    }
+
+    /** Whether this server has stepped down as leader, so that the log will not be synced any further. */
+    boolean hasSteppedDown() {
+        return loop.node().role() == ReplicationRole.LOADING;
+    }
+
+    /** Whether this server has refused a command only because it does not lead its cluster any more. */
+    boolean isForNextLeader(ErrorCode refusal) {
+        return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY)
+                && loop.node().isBehindLeader();
+    }
+
+    /** Runs work on a worker thread, and then the callback on the event loop. */
+    <T> void runOnWorker(Callable<T> work, BiConsumer<@Nullable T, @Nullable Throwable> end) {
+        loop.vertx()
+                .executeBlocking(work, false)
+                .onComplete(value -> end.accept(value, null), failure -> end.accept(null, failure));
+    }
+
+    /** The output for the reply of the current command. */
+    BufferedResultEncoder output(SubprotocolCodec codec) {
+        return scratch.computeIfAbsent(codec, each -> each.newOutput(SCRATCH_BYTES));
+    }
+
+    /** An empty output for a part of a large reply. */
+    BufferedResultEncoder largeOutput(SubprotocolCodec codec) {
+        BufferedResultEncoder out = largeScratch.computeIfAbsent(codec, each -> each.newOutput(SCRATCH_BYTES));
+        out.clear();
+        return out;
+    }
+
+    /** An empty heap buffer for the next message to compress. */
+    ByteBuf staging() {
+        if (staging.capacity() > STAGED_BYTES_MAX) {
+            staging.release();
+            staging = Unpooled.buffer(SCRATCH_BYTES);
+        }
+        return staging.clear();
+    }
+
+    /** Schedules a turn for a connection, after the current work of the event loop. */
+    void touch(WebSocketConnection connection) {
+        touched.add(connection);
+        if (!turning) {
+            turning = true;
+            loop.executor().execute(this::turn);
+        }
+    }
+
+    private void turn() {
+        turning = false;
+        for (int left = touched.size(); left > 0; left--) {
+            WebSocketConnection next = touched.remove();
+            try {
+                next.turn();
+            } catch (Throwable fault) {
+                // Other connections still get their turn.
+                next.failed(fault);
+            }
+        }
+    }
+
+    void closed(WebSocketConnection connection) {
+        connections.remove(connection);
+        Promise<Void> stopping = stopped;
+        if (stopping != null && connections.isEmpty()) {
+            stopping.tryComplete();
+        }
+    }
+
+    private void sweepAll(long now) {
+        // A copy, because connections that time out leave the set.
+        for (WebSocketConnection connection : List.copyOf(connections)) {
+            connection.sweep(now);
+        }
+    }
+
+    /** Closes all connections because the server stops. Completes when they are closed, or after a timeout. */
+    @Override
+    public Future<Void> stop() {
+        Promise<Void> promise = Promise.promise();
+        stopped = promise;
+        if (connections.isEmpty()) {
+            promise.complete();
+        }
+        for (WebSocketConnection connection : List.copyOf(connections)) {
+            connection.stop();
+        }
+        loop.vertx().setTimer(STOP_MILLIS_MAX, timer -> promise.tryComplete());
+        return promise.future().onComplete(done -> {
+            MessageCompressor shared = deflate;
+            deflate = null;
+            if (shared != null) {
+                shared.close();
+            }
+        });
+    }
+}

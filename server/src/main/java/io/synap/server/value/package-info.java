@@ -1,8 +1,0 @@
-/**
- * Decodes arguments and encodes results, in JSON and in protobuf as defined by {@code synap/v1/synap.proto}. Both
- * formats are decoded to the same {@code JsonObjectReader}. This package does not depend on connections or commands.
- */
-@NullMarked
-package io.synap.server.value;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.call.feed;
-
-import org.jspecify.annotations.NullMarked;

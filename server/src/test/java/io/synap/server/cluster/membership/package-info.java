@@ -1,0 +1,4 @@
+@NullMarked
+package io.synap.server.cluster.membership;
+
+import org.jspecify.annotations.NullMarked;

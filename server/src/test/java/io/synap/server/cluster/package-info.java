@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.cluster;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.command;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,25 @@
+package io.synap.server.core.account;
+
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.security.AuditLog;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.Optional;
+
+/** The accounts of a node without any. */
+public final class TestAccounts {
+    private TestAccounts() {}
+
+    public static AccountAuthenticator of(DataNode node) {
+        SecureRandom random = new SecureRandom();
+        return new AccountAuthenticator(
+                new RecordAccountStore(node),
+                new JwtCodec(SecretFile.random(random), 60, 60, Clock.systemUTC()),
+                Optional.empty(),
+                true,
+                AuditLog.NONE,
+                "audit",
+                Clock.systemUTC(),
+                random);
+    }
+}

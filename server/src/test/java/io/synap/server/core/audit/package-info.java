@@ -1,0 +1,4 @@
+@NullMarked
+package io.synap.server.core.audit;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,80 @@
+package io.synap.server.core.logging;
+
+import com.sun.net.httpserver.HttpServer;
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A log collector on a port of this machine. It stores what it accepts. Thread-safe. */
+public final class FakeLogCollector implements AutoCloseable {
+    private record Batch(String path, String authorization, String body) {}
+
+    private final List<Batch> accepted = Collections.synchronizedList(new ArrayList<>());
+    private final HttpServer server;
+    private volatile int status = 200;
+    private final AtomicInteger refused = new AtomicInteger();
+
+    public FakeLogCollector() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            // One character for each byte, because the body may be binary.
+            String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.ISO_8859_1);
+            int answer = status;
+            if (answer == 200) {
+                String authorization = exchange.getRequestHeaders().getFirst("authorization");
+                accepted.add(new Batch(exchange.getRequestURI().getPath(), String.valueOf(authorization), body));
+            } else {
+                refused.incrementAndGet();
+            }
+            exchange.sendResponseHeaders(answer, -1);
+            exchange.close();
+        });
+        server.start();
+    }
+
+    public String url() {
+        return "http://127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    void answer(int code) {
+        status = code;
+    }
+
+    int refused() {
+        return refused.get();
+    }
+
+    /** Everything that was accepted. */
+    public String text() {
+        synchronized (accepted) {
+            return String.join("", accepted.stream().map(Batch::body).toList());
+        }
+    }
+
+    List<String> authorizations() {
+        synchronized (accepted) {
+            return accepted.stream().map(Batch::authorization).distinct().toList();
+        }
+    }
+
+    List<String> paths() {
+        synchronized (accepted) {
+            return accepted.stream().map(Batch::path).distinct().toList();
+        }
+    }
+
+    void awaitText(String expected) {
+        Eventually.until(() -> text().contains(expected));
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+    }
+}

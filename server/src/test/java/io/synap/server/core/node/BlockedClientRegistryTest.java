@@ -1,0 +1,225 @@
+package io.synap.server.core.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.engine.family.DataTypeStore.Kind;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+final class BlockedClientRegistryTest {
+    private static final byte[] JOBS = "jobs".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] MAIL = "mail".getBytes(StandardCharsets.UTF_8);
+
+    private static final List<byte[]> MANY = Collections.nCopies(1_000, JOBS);
+
+    private final BlockedClientRegistry waiters = new BlockedClientRegistry((shard, queue) -> stock() > 0);
+    /** An event loop that runs on request. */
+    private final Queue<Runnable> loop = new ArrayDeque<>();
+
+    private final List<String> served = new ArrayList<>();
+    private int messages;
+
+    @Test
+    void aBurstWakesFewWaitersAtOnceAndServesAll() {
+        for (int i = 0; i < 1_000; i++) {
+            wait("w" + i, JOBS);
+        }
+        for (; messages < 1_000; messages++) {
+            waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
+        }
+        assertThat(loop).hasSize(BlockedClientRegistry.WOKEN_MAX);
+        run();
+        assertThat(served).hasSize(1_000).startsWith("w0", "w1").endsWith("w999");
+    }
+
+    @Test
+    void waitersLeaveFromEveryPositionOfTheWaitQueue() {
+        List<BlockedClientRegistry.Waiter> all = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            all.add(wait("w" + i, JOBS));
+        }
+        List.of(4, 2, 0, 2).forEach(place -> all.get(place).cancel());
+        all.get(2).requeue();
+        wait("last", JOBS);
+        publish(JOBS, 5);
+        assertThat(served).containsExactly("w1", "w3", "last");
+        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
+    }
+
+    @Test
+    void whoWaitedLongestIsServedFirst() {
+        wait("one", JOBS);
+        wait("two", JOBS);
+        wait("three", JOBS);
+        publish(JOBS, 2);
+        assertThat(served).containsExactly("one", "two");
+        publish(JOBS, 1);
+        assertThat(served).containsExactly("one", "two", "three");
+        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
+    }
+
+    @Test
+    void whatIsTakenByAnotherLeavesTheWaiterInItsPlace() {
+        wait("one", JOBS);
+        wait("two", JOBS);
+        messages = 1;
+        waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
+        messages = 0;
+        run();
+        assertThat(served).isEmpty();
+        publish(JOBS, 1);
+        assertThat(served).containsExactly("one");
+    }
+
+    @Test
+    void aWaiterThatLeavesWhileItIsWokenPassesItOn() {
+        BlockedClientRegistry.Waiter one = wait("one", JOBS);
+        wait("two", JOBS);
+        messages = 1;
+        waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.QUEUE, JOBS);
+        one.cancel();
+        run();
+        assertThat(served).containsExactly("two");
+    }
+
+    @Test
+    void otherNamesAndKindsWakeNobody() {
+        wait("one", JOBS);
+        messages = 1;
+        waiters.ready(HashSlots.shardOf(MAIL), 0, Kind.QUEUE, MAIL);
+        waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.ROOM, JOBS);
+        assertThat(loop).isEmpty();
+    }
+
+    @Test
+    void whoWaitsForSeveralNamesIsServedOnce() {
+        waiters.add(Kind.QUEUE, List.of(JOBS, MAIL), loop::add, () -> take("both"));
+        publish(MAIL, 2);
+        publish(JOBS, 2);
+        assertThat(served).containsExactly("both");
+        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
+        assertThat(waiters.count(HashSlots.shardOf(MAIL))).isZero();
+    }
+
+    @Test
+    void whatARoomGetsIsForEverybody() {
+        for (String name : List.of("one", "two")) {
+            waiters.add(Kind.ROOM, List.of(JOBS), loop::add, () -> served.add(name));
+        }
+        waiters.ready(HashSlots.shardOf(JOBS), 0, Kind.ROOM, JOBS);
+        run();
+        assertThat(served).containsExactly("one", "two");
+    }
+
+    @Test
+    void whoMayTakeNothingNowLetsTheNextHaveItsTurn() {
+        waiters.add(Kind.QUEUE, List.of(JOBS), loop::add, () -> false);
+        waiters.add(Kind.QUEUE, List.of(JOBS), loop::add, () -> false);
+        wait("three", JOBS);
+        wait("four", JOBS);
+        publish(JOBS, 1);
+        assertThat(served).containsExactly("three");
+        publish(JOBS, 1);
+        assertThat(served).containsExactly("three", "four");
+        publish(JOBS, 1);
+        assertThat(messages).isEqualTo(1);
+    }
+
+    @Test
+    void requeuedWaiterIsServedAfterTheOthers() {
+        messages = 5;
+        stand("one");
+        stand("two");
+        wait("three", JOBS);
+        run();
+        assertThat(served).containsExactly("one", "two", "three", "one", "two");
+        publish(JOBS, 1);
+        assertThat(served.getLast()).isEqualTo("one");
+        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isEqualTo(2);
+    }
+
+    /** Waits without end, and moves to the end of the list each time it has received something. */
+    private void stand(String name) {
+        List<BlockedClientRegistry.Waiter> own = new ArrayList<>(1);
+        own.add(waiters.add(Kind.QUEUE, List.of(JOBS), loop::add, () -> {
+            if (take(name)) {
+                own.getFirst().requeue();
+            }
+            return false;
+        }));
+        own.getFirst().requeue();
+    }
+
+    @Test
+    void memoryOfWaitersIsLimited() {
+        assertThat(fill()).isGreaterThan(50);
+        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
+        BlockedClientRegistry.Waiter again = waiters.add(Kind.ROOM, MANY, loop::add, () -> false);
+        assertThat(waiters.count(HashSlots.shardOf(JOBS))).isEqualTo(1_000);
+        again.cancel();
+    }
+
+    @Test
+    void waiterThatIsCancelledByItsAttemptReleasesItsMemoryOnce() {
+        int fitting = fill();
+        List<BlockedClientRegistry.Waiter> own = new ArrayList<>(1);
+        own.add(waiters.add(Kind.ROOM, MANY, loop::add, () -> {
+            own.getFirst().cancel();
+            return true;
+        }));
+        assertThat(own.getFirst().tryNow()).isTrue();
+        assertThat(fill()).isEqualTo(fitting);
+    }
+
+    /** Adds waiters until there is no memory for more, and cancels them; returns their number. */
+    private int fill() {
+        List<BlockedClientRegistry.Waiter> added = new ArrayList<>();
+        assertThatThrownBy(() -> {
+                    for (long bytes = 0; bytes <= BlockedClientRegistry.BYTES_MAX; bytes += 1_000L * JOBS.length) {
+                        added.add(waiters.add(Kind.ROOM, MANY, loop::add, () -> false));
+                    }
+                })
+                .isInstanceOfSatisfying(
+                        SynapException.class,
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED));
+        added.forEach(BlockedClientRegistry.Waiter::cancel);
+        return added.size();
+    }
+
+    private int stock() {
+        return messages;
+    }
+
+    private BlockedClientRegistry.Waiter wait(String name, byte[] queue) {
+        return waiters.add(Kind.QUEUE, List.of(queue), loop::add, () -> take(name));
+    }
+
+    private boolean take(String name) {
+        if (messages == 0) {
+            return false;
+        }
+        messages--;
+        return served.add(name);
+    }
+
+    private void publish(byte[] queue, int count) {
+        messages += count;
+        waiters.ready(HashSlots.shardOf(queue), 0, Kind.QUEUE, queue);
+        run();
+    }
+
+    private void run() {
+        for (Runnable next = loop.poll(); next != null; next = loop.poll()) {
+            next.run();
+        }
+    }
+}

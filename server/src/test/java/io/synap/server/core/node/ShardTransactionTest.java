@@ -1,0 +1,162 @@
+package io.synap.server.core.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.kv.KvService;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class ShardTransactionTest {
+    private static final Executor THREADS = task -> Thread.ofPlatform().daemon().start(task);
+
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
+    private final MemoryBudget budget = new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+    private final DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+    private final Client client = new Client();
+
+    private final class Client {
+        final ShardAccessor access = node.newAccess();
+        final KvService kv = new KvService(access);
+        final NativeByteString key = new NativeByteString();
+        final NativeByteString value = new NativeByteString();
+
+        long add(String name, long delta) {
+            return kv.increment(key.set(name), delta).number();
+        }
+
+        void set(String name, int bytes) {
+            var _ = kv.set(key.set(name), value.set(new byte[bytes]), 0, 0, 0, ShardAccessor.noSink());
+        }
+    }
+
+    @AfterEach
+    void close() {
+        engine.close();
+    }
+
+    private static long shard(String key) {
+        return 1L << HashSlots.shardOf(key.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Test
+    void transactionsThatLockShardsInAnyOrderDoNotDeadlock() {
+        List<CompletableFuture<Void>> threads = new ArrayList<>();
+        for (int thread = 0; thread < 4; thread++) {
+            boolean expands = thread % 2 == 0;
+            SplittableRandom random = new SplittableRandom(thread);
+            threads.add(CompletableFuture.runAsync(() -> transfer(random, expands), THREADS));
+        }
+        threads.forEach(CompletableFuture::join);
+    }
+
+    /** The sum of the three keys is always 0. */
+    private void transfer(SplittableRandom random, boolean expands) {
+        Client own = new Client();
+        for (int i = 0; i < 500; i++) {
+            String from = "k" + random.nextInt(3);
+            own.access.begin(expands ? shard(from) : shard("k0") | shard("k1") | shard("k2"), expands);
+            try {
+                own.add(from, -1);
+                LockSupport.parkNanos(1000);
+                own.add("k" + random.nextInt(3), 1);
+                assertThat(own.add("k2", 0) + own.add("k1", 0) + own.add("k0", 0))
+                        .isZero();
+            } finally {
+                own.access.commit();
+            }
+        }
+    }
+
+    @Test
+    void keysAreEvictedAfterATransactionAndNotWithinIt() {
+        for (int i = 0; i < 100; i++) {
+            client.set("{a}" + i, 1000);
+        }
+        long limit = engine.usedBytes();
+        budget.change(limit, EvictionPolicy.ALLKEYS_LRU);
+        client.access.tick();
+        client.access.begin(shard("a"));
+        client.set("{a}large", 20_000);
+        assertThat(engine.keyCount()).isEqualTo(101);
+        client.access.commit();
+        client.access.endBatch();
+        assertThat(engine.usedBytes()).isLessThanOrEqualTo(limit);
+    }
+
+    @Test
+    void onlyTheFirstWriteIsRefusedForLackOfMemory() {
+        budget.change(10_000, EvictionPolicy.NOEVICTION);
+        client.access.tick();
+        client.access.begin(-1L);
+        assertThatThrownBy(() -> client.set("a", 20_000)).hasMessageContaining("memory");
+        client.set("b", 10);
+        client.set("a", 20_000);
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < 100; i++) {
+                        client.set("endless" + i, 1 << 20);
+                    }
+                })
+                .hasMessageContaining("memory");
+        client.access.commit();
+    }
+
+    @Test
+    void transactionThatHasWrittenTooMuchBeginsNoFurtherCommand() {
+        node.limit(new TransactionSizeLimit(8 << 20));
+        client.access.begin(shard("a"));
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < 200; i++) {
+                        client.access.ensureTransactionCapacity();
+                        client.set("a", 1 << 20);
+                    }
+                })
+                .isInstanceOf(SynapException.class)
+                .hasMessageContaining("8mb (limits.transaction_bytes_max)");
+        client.access.commit();
+    }
+
+    @Test
+    void roleChangesAfterATransactionThatHasMovedToAnotherThread() {
+        node.become(ReplicationRole.PRIMARY);
+        client.access.begin(shard("a"), true);
+        client.add("a", 1);
+        ShardTransaction paused = client.access.pause();
+        CompletableFuture<Void> change =
+                CompletableFuture.runAsync(() -> node.become(ReplicationRole.LOADING), THREADS);
+        CompletableFuture.runAsync(
+                        () -> {
+                            Client worker = new Client();
+                            worker.access.resume(paused);
+                            try {
+                                assertThat(worker.add("a", 1) + worker.add("b", 1))
+                                        .isEqualTo(3);
+                                assertThat(node.role()).isEqualTo(ReplicationRole.PRIMARY);
+                            } finally {
+                                worker.access.commit();
+                            }
+                        },
+                        THREADS)
+                .join();
+        change.join();
+        assertThat(node.role()).isEqualTo(ReplicationRole.LOADING);
+    }
+}

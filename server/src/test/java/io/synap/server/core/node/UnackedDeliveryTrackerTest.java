@@ -1,0 +1,38 @@
+package io.synap.server.core.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+final class UnackedDeliveryTrackerTest {
+    /** If each removal checked the other messages, this would take many minutes. */
+    @Test
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aMessageIsRemovedWithoutCheckingTheOthers() {
+        int messages = 300_000;
+        UnackedDeliveryTracker.Holder holder =
+                new UnackedDeliveryTracker().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+        for (int id = 1; id <= messages; id++) {
+            holder.took(id, 1);
+        }
+        for (int id = 1; id < messages; id++) {
+            holder.ended(new UnackedDeliveryTracker.Delivery(id, 1));
+        }
+        assertThat(holder.close()).containsExactly(new UnackedDeliveryTracker.Delivery(messages, 1));
+    }
+
+    /** They return to their queue in slices, and other consumers receive in between. */
+    @Test
+    void theMessagesOfASubscriptionThatEndsAreInTheirOrder() {
+        UnackedDeliveryTracker.Holder holder =
+                new UnackedDeliveryTracker().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
+        for (int id = 1; id <= 1_000; id++) {
+            holder.took(id, 1);
+        }
+        assertThat(holder.close())
+                .extracting(UnackedDeliveryTracker.Delivery::id)
+                .hasSize(1_000)
+                .isSorted();
+    }
+}

@@ -1,0 +1,246 @@
+package io.synap.server.core.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.KvOperation;
+import io.synap.protocol.operation.KvOperation.Condition;
+import io.synap.protocol.operation.KvOperation.Expiry;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.QueueSetting;
+import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Field;
+import io.synap.protocol.operation.StreamOperation.NewEvent;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.operation.TopicOperation;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** How much memory an operation needs, and what is evicted for it. */
+final class WriteAdmissionControlTest {
+    private static final int VALUE_BYTES_MAX = 1 << 20;
+    private static final int BIG = 500_000;
+    private static final Bytes QUEUE = Bytes.utf8("jobs");
+    private static final Bytes ROOM = Bytes.utf8("room");
+    private static final Bytes GROUP = Bytes.utf8("group");
+
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, VALUE_BYTES_MAX));
+    private final MemoryBudget budget = new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+    private final DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+    private final ShardAccessor access = node.newAccess();
+
+    @AfterEach
+    void close() {
+        engine.close();
+    }
+
+    private static Bytes zeros(int length) {
+        return Bytes.of(new byte[length]);
+    }
+
+    private static Operation set(String key, int length) {
+        return new KvOperation.Set(Bytes.utf8(key), zeros(length), new Expiry.None(), new Condition.Always(), false);
+    }
+
+    private static Operation publish(int length) {
+        return new QueueOperation.Publish(
+                QUEUE,
+                List.of(new QueueOperation.Message(zeros(length), -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of())));
+    }
+
+    private static Operation append(int length) {
+        return new StreamOperation.Append(
+                ROOM,
+                false,
+                Trim.NONE,
+                List.of(new NewEvent(
+                        new EventId(EventId.Kind.AUTOMATIC, 0, 0),
+                        List.of(new Field(Bytes.utf8("data"), zeros(length))))));
+    }
+
+    /** What became of it: null when it was done. */
+    private @Nullable ErrorCode write(Operation operation) {
+        OperationBatch batch = new OperationBatch();
+        batch.add(operation);
+        try {
+            OperationOutcome outcome = access.write(batch.operation(0), ShardAccessor.noSink());
+            return outcome.rejection();
+        } catch (SynapException refused) {
+            return refused.code();
+        }
+    }
+
+    private @Nullable ErrorCode writeAll(Operation... operations) {
+        OperationBatch batch = new OperationBatch();
+        for (Operation operation : operations) {
+            batch.add(operation);
+        }
+        try {
+            var _ = access.writeAll(batch, false);
+            return null;
+        } catch (SynapException refused) {
+            return refused.code();
+        }
+    }
+
+    /** A large value and a thousand small ones; there is capacity for so much more. */
+    private void fill(EvictionPolicy policy, long free) {
+        write(set("big", BIG));
+        for (int i = 0; i < 1000; i++) {
+            write(set("k" + i, 100));
+        }
+        bound(policy, free);
+    }
+
+    private void bound(EvictionPolicy policy, long free) {
+        budget.change(engine.usedBytes() + free, policy);
+        access.tick();
+    }
+
+    @Test
+    void overwriteNeedsNoFreeMemory() {
+        fill(EvictionPolicy.NOEVICTION, 1000);
+        assertThat(write(set("big", BIG))).isNull();
+        assertThat(write(new KvOperation.SetRange(Bytes.utf8("big"), BIG - 1, zeros(1))))
+                .isNull();
+        assertThat(write(new KvOperation.Append(Bytes.utf8("big"), zeros(10)))).isNull();
+        assertThat(writeAll(set("big", BIG), set("k1", 100))).isNull();
+        assertThat(write(set("other", BIG))).isEqualTo(ErrorCode.OUT_OF_MEMORY);
+        assertThat(writeAll(set("big", BIG), set("other", BIG))).isEqualTo(ErrorCode.OUT_OF_MEMORY);
+    }
+
+    @Test
+    void whatIsRefusedEvictsNothing() {
+        fill(EvictionPolicy.ALLKEYS_LRU, 1000);
+        assertThat(write(new KvOperation.SetRange(Bytes.utf8("x"), VALUE_BYTES_MAX, zeros(1))))
+                .isEqualTo(ErrorCode.VALUE_TOO_LARGE);
+        assertThat(write(new KvOperation.SetRange(Bytes.utf8("x"), Long.MAX_VALUE, zeros(1))))
+                .isEqualTo(ErrorCode.VALUE_TOO_LARGE);
+        assertThat(write(set("x", VALUE_BYTES_MAX + 1))).isEqualTo(ErrorCode.VALUE_TOO_LARGE);
+        assertThat(write(new KvOperation.Set(
+                        Bytes.utf8("big"), zeros(BIG * 2), new Expiry.None(), new Condition.IfAbsent(), false)))
+                .isNull();
+        assertThat(write(set("x", 2 * BIG))).as("all keys together are smaller").isEqualTo(ErrorCode.OUT_OF_MEMORY);
+        assertThat(write(append(2000))).isEqualTo(ErrorCode.ROOM_NOT_FOUND);
+        assertThat(write(publish(2000))).isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
+        assertThat(engine.keyCount()).isEqualTo(1001);
+    }
+
+    @Test
+    void whatIsThereAlreadyEvictsNothing() {
+        List<Operation> creations = List.of(
+                new StreamOperation.Configure(ROOM, StreamOperation.Mode.CREATE, new Settings(null, null, null, null)),
+                new SharedGroupOperation.Create(
+                        ROOM,
+                        GROUP,
+                        new SharedGroupOperation.Config(0, 0, 0, 0, false, 0, 100),
+                        new SharedGroupOperation.Start.First(),
+                        -1,
+                        false,
+                        10),
+                new SharedGroupOperation.CreateConsumer(ROOM, GROUP, Bytes.utf8("consumer"), 10),
+                new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()),
+                new TopicOperation.CreateTopic(ROOM, 4),
+                new TopicOperation.CreateGroup(
+                        GROUP, TopicOperation.Source.TOPIC, ROOM, 4, TopicOperation.Strategy.RANGE, 60_000));
+        creations.forEach(this::write);
+        fill(EvictionPolicy.ALLKEYS_LRU, 0);
+        creations.forEach(this::write);
+        assertThat(engine.keyCount()).isEqualTo(1001);
+    }
+
+    @Test
+    void whatGrowsIsNotEvictedForItself() {
+        fill(EvictionPolicy.ALLKEYS_LRU, 0);
+        assertThat(write(new KvOperation.Append(Bytes.utf8("big"), zeros(60_000))))
+                .isNull();
+        assertThat(node.evictedKeys()).isBetween(200L, 700L);
+        assertThat(write(new KvOperation.Append(Bytes.utf8("big"), zeros(1)))).isNull();
+        long key = access.scratch(3);
+        RawMemory.copy(Bytes.utf8("big").toArray(), 0, key, 3);
+        long entry = access.peekEntry(key, 3);
+        try {
+            assertThat(KeyValueEntry.valueLength(entry)).isEqualTo(BIG + 60_001);
+        } finally {
+            access.close();
+        }
+    }
+
+    @Test
+    void aLoweredMaximumIsReachedStepByStep() {
+        for (int i = 0; i < 2000; i++) {
+            write(set("k" + i, 100));
+        }
+        long half = engine.usedBytes() / 2;
+        budget.change(half, EvictionPolicy.ALLKEYS_LRU);
+        access.tick();
+        assertThat(write(set("k1", 100))).isNull();
+        assertThat(node.evictedKeys()).isBetween(400L, 501L);
+        assertThat(write(set("k1", 100))).isNull();
+        assertThat(write(set("k1", 100))).isNull();
+        assertThat(engine.usedBytes()).isLessThan(half + 1000);
+    }
+
+    @Test
+    void whatIsAtItsBoundGoesOnWhenMemoryIsFull() {
+        write(new QueueOperation.Configure(
+                QUEUE,
+                QueueOperation.Mode.CREATE,
+                Map.of(QueueSetting.MAX_DEPTH, 10L, QueueSetting.OVERFLOW, 1L, QueueSetting.DEAD_LETTERS_MAX, 0L)));
+        write(new StreamOperation.Configure(ROOM, StreamOperation.Mode.CREATE, new Settings(10L, null, null, null)));
+        for (int i = 0; i < 20; i++) {
+            write(publish(2000));
+            write(append(2000));
+        }
+        bound(EvictionPolicy.NOEVICTION, 500);
+        for (int i = 0; i < 20; i++) {
+            assertThat(write(publish(2000))).isNull();
+            assertThat(write(append(2000))).isNull();
+        }
+        assertThat(write(publish(4000))).isEqualTo(ErrorCode.OUT_OF_MEMORY);
+        assertThat(write(set("x", 2000))).isEqualTo(ErrorCode.OUT_OF_MEMORY);
+    }
+
+    @Test
+    void messagesLeaveKeysTheirShare() {
+        write(new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()));
+        fill(EvictionPolicy.ALLKEYS_LRU, 0);
+        budget.boundFamilies(50);
+        access.tick();
+        int published = 0;
+        while (write(publish(1000)) == null) {
+            published++;
+            access.tick();
+        }
+        assertThat(published).isBetween(200, 350);
+        assertThat(engine.familyBytes()).isBetween(budget.maxBytes() / 2 - 2000, budget.maxBytes() / 2);
+        assertThat(write(set("x", 1000))).isNull();
+        budget.boundFamilies(100);
+        access.tick();
+        while (write(publish(1000)) == null) {
+            published++;
+            access.tick();
+        }
+        // Together the last ones are smaller than a message.
+        assertThat(engine.keyCount()).isLessThan(10);
+        assertThat(write(set("y", 4000))).isEqualTo(ErrorCode.OUT_OF_MEMORY);
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.synap.server.core.quota;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Networks and rights. */
+@NullMarked
+package io.synap.server.core.security;
+
+import org.jspecify.annotations.NullMarked;

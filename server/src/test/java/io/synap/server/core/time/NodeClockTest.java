@@ -1,0 +1,251 @@
+package io.synap.server.core.time;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.synap.replication.clock.ClusterTime;
+import io.synap.replication.clock.PersistedClock;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The state's time when the wall clock is set, the machine sleeps or restarts. */
+final class NodeClockTest {
+    private static final long HOUR = 3_600_000;
+    private static final long NOON = Instant.parse("2026-06-01T12:00:00Z").toEpochMilli();
+
+    private final Machine machine = new Machine();
+    private PersistedClock kept = PersistedClock.NONE;
+
+    /** A machine whose clocks a test moves. */
+    private static final class Machine {
+        long wall = NOON;
+        long awake = 5_000;
+        long slept;
+        String boot = "first";
+        PersistedClock kept = PersistedClock.NONE;
+
+        void pass(long millis) {
+            wall += millis;
+            awake += millis;
+        }
+
+        void sleep(long millis) {
+            wall += millis;
+            slept += millis;
+        }
+
+        void startAgain(long downMillis) {
+            wall += downMillis;
+            awake = 1_000;
+            slept = 0;
+            boot += "'";
+        }
+
+        ClockSources clocks() {
+            Clock clock = ((InstantSource) () -> Instant.ofEpochMilli(wall)).withZone(ZoneOffset.UTC);
+            return new ClockSources(clock, () -> awake * 1_000_000, () -> boot.isEmpty() ? -1 : awake + slept, boot);
+        }
+    }
+
+    private NodeClock start(long lastMillis) {
+        return new NodeClock(machine.clocks(), kept, lastMillis, false, now -> kept = now);
+    }
+
+    private static NodeClock member(Machine machine, PersistedClock before) {
+        return new NodeClock(machine.clocks(), before, 0, true, now -> machine.kept = now);
+    }
+
+    /** Lets the time pass on two servers, as their threads for what expires do. */
+    private static void pass(long millis, Machine one, NodeClock first, Machine other, NodeClock second) {
+        for (long rest = millis; rest > 0; rest -= 100) {
+            one.pass(100);
+            other.pass(100);
+            first.watch();
+            second.watch();
+        }
+    }
+
+    private static void assertTime(NodeClock time, long now, long wallAhead) {
+        // In this order: a sleep is noticed by the wall clock.
+        assertThat(time.wallAheadMillis()).isEqualTo(wallAhead);
+        assertThat(time.now()).isEqualTo(now);
+    }
+
+    @Test
+    void aWallClockThatIsSetMovesNothing() {
+        NodeClock time = start(0);
+        assertTime(time, NOON, 0);
+        machine.wall += HOUR;
+        machine.pass(10);
+        assertTime(time, NOON + 10, HOUR);
+        machine.wall -= 3 * HOUR;
+        assertTime(time, NOON + 10, -2 * HOUR);
+        machine.wall += 2 * HOUR;
+        assertTime(time, NOON + 10, 0);
+    }
+
+    @Test
+    void aClockThatBeganIn1970IsCorrected() {
+        machine.wall = 60_000;
+        NodeClock time = start(0);
+        machine.wall = NOON;
+        assertTime(time, 60_000, NOON - 60_000);
+    }
+
+    @Test
+    void theTimeThatTheMachineSleptHasPassed() {
+        NodeClock time = start(0);
+        machine.sleep(8 * HOUR);
+        assertTime(time, NOON + 8 * HOUR, 0);
+        machine.sleep(HOUR);
+        machine.wall -= 2 * HOUR;
+        assertTime(time, NOON + 9 * HOUR, -2 * HOUR);
+    }
+
+    @Test
+    void withoutAClockThatCountsSleepItLooksLikeAStep() {
+        machine.boot = "";
+        NodeClock time = start(0);
+        machine.sleep(HOUR);
+        assertTime(time, NOON, HOUR);
+    }
+
+    @Test
+    void aRestartGoesOnWhateverTheWallClockDidMeanwhile() {
+        var _ = start(0);
+        machine.pass(100);
+        machine.sleep(HOUR);
+        machine.wall -= 5 * HOUR;
+        assertTime(start(NOON + 50), NOON + 100 + HOUR, -5 * HOUR);
+        machine.wall += 5 * HOUR;
+        assertTime(start(NOON + 50), NOON + 100 + HOUR, 0);
+    }
+
+    @Test
+    void afterTheMachineWasStartedAgainTheWallClockTellsHowLongItWasOff() {
+        NodeClock time = start(0);
+        machine.wall += HOUR;
+        time.watch();
+        machine.startAgain(60_000);
+        assertTime(start(NOON), NOON + 60_000, HOUR);
+    }
+
+    @Test
+    void itIsNeverBeforeTheLastTimeInTheState() {
+        assertTime(start(NOON + HOUR), NOON + HOUR, -HOUR);
+        machine.startAgain(0);
+        machine.wall = 0;
+        assertTime(start(NOON + HOUR), NOON + HOUR, -NOON - HOUR);
+    }
+
+    @Test
+    void aDifferenceOfAMomentIsNone() {
+        NodeClock time = start(0);
+        machine.wall += 2;
+        assertTime(time, NOON, 0);
+        assertTime(start(0), NOON, 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {HOUR, -HOUR})
+    void anotherLeaderGoesOnWithTheTimeOfTheFirst(long ahead) {
+        Machine other = new Machine();
+        other.wall += ahead;
+        other.awake += 70_000;
+        NodeClock first = member(machine, PersistedClock.NONE);
+        NodeClock second = member(other, PersistedClock.NONE);
+        first.lead(0);
+        second.follow(first.clusterTime(), 0);
+        assertTime(second, NOON, 0);
+        assertThat(second.aheadOfClusterMillis()).isEqualTo(ahead);
+
+        // A follower keeps the common clock, and the next leader lets it approach its own.
+        pass(20_000, machine, first, other, second);
+        assertTime(second, NOON + 20_000, 0);
+        second.lead(NOON + 20_005);
+        pass(20_000, machine, first, other, second);
+        assertThat(second.now()).isEqualTo(NOON + 40_005);
+        assertThat(second.wallAheadMillis()).isEqualTo(ahead > 0 ? 2_000 : -2_000);
+        assertThat(second.wall().millis()).isEqualTo(second.now() + second.wallAheadMillis());
+        first.follow(second.clusterTime(), 0);
+        pass(20_000, machine, first, other, second);
+        assertThat(first.wallAheadMillis()).isEqualTo(second.wallAheadMillis());
+        pass(10 * HOUR, machine, first, other, second);
+        assertThat(second.wall().millis()).isEqualTo(other.wall);
+        assertThat(second.aheadOfClusterMillis()).isZero();
+        assertThat(first.wall().millis()).isCloseTo(other.wall, within(5L));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {40, -40})
+    void aFailoverBetweenSynchronizedClocksShiftsNoDeadline(long skew) {
+        Machine other = new Machine();
+        other.wall += skew;
+        NodeClock first = member(machine, PersistedClock.NONE);
+        NodeClock second = member(other, PersistedClock.NONE);
+        first.lead(0);
+        second.follow(first.clusterTime(), 0);
+        second.lead(0);
+        pass(20_000, machine, first, other, second);
+        assertTime(second, NOON + 20_000, 0);
+        assertTime(member(other, other.kept), NOON + 20_000, 0);
+    }
+
+    @Test
+    void theCommonClockSurvivesARestart() {
+        NodeClock first = member(machine, PersistedClock.NONE);
+        first.follow(new ClusterTime(NOON - HOUR, 0, 7_000), 0);
+        first.watch();
+        machine.wall += 9 * HOUR;
+        assertTime(member(machine, machine.kept), NOON - HOUR, 7_000);
+    }
+
+    @Test
+    void afterARebootTheTimeOfAMemberIsAGuessUntilItHearsALeader() {
+        NodeClock before = member(machine, PersistedClock.NONE);
+        before.lead(0);
+        before.watch();
+        assertThat(member(machine, machine.kept).clusterTime().estimated()).isFalse();
+
+        machine.startAgain(HOUR);
+        assertThat(member(machine, machine.kept).clusterTime().estimated()).isTrue();
+        NodeClock again = member(machine, machine.kept);
+        assertThat(again.clusterTime().estimated()).as("after another start").isTrue();
+
+        again.follow(new ClusterTime(NOON + 5 * HOUR, 0, 0, true), 0);
+        assertThat(again.clusterTime())
+                .as("after the guess of a leader")
+                .isEqualTo(new ClusterTime(NOON + HOUR, 0, 0, true));
+
+        again.follow(new ClusterTime(NOON + HOUR, 0, 0), 0);
+        again.watch();
+        assertThat(member(machine, machine.kept).clusterTime().estimated()).isFalse();
+    }
+
+    @Test
+    void theTimeOfTheLeaderIsAsOldAsItsAnswer() {
+        NodeClock first = member(machine, PersistedClock.NONE);
+        first.follow(new ClusterTime(NOON - 50, 0, 0), 100);
+        assertTime(first, NOON, 0);
+        first.follow(new ClusterTime(NOON - 500, 0, 0), 100);
+        assertTime(first, NOON - 400, 0);
+        first.follow(new ClusterTime(NOON + 500, 0, 0), 100);
+        assertTime(first, NOON + 500, 0);
+    }
+
+    @Test
+    void aClusterThatBeganIn1970IsCorrectedAtOnce() {
+        machine.wall = 60_000;
+        NodeClock first = member(machine, PersistedClock.NONE);
+        first.lead(0);
+        machine.wall = NOON;
+        machine.awake += 10;
+        first.watch();
+        assertTime(first, 60_010, NOON - 60_010);
+    }
+}

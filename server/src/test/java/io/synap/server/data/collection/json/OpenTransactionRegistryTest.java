@@ -1,0 +1,71 @@
+package io.synap.server.data.collection.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.synap.server.data.collection.json.OpenTransactionRegistry.Owner;
+import io.synap.server.data.collection.json.OpenTransactionRegistry.Step;
+import org.junit.jupiter.api.Test;
+
+class OpenTransactionRegistryTest {
+    private static final long START = 1_000_000;
+    private static final Owner ANN = new Owner("ann", "ann", "c");
+    private static final Step SMALL = new Step("kv.set", TextNode.valueOf("x"));
+    /** Counts as slightly more than 2 MB. */
+    private static final Step LARGE = new Step("kv.set", TextNode.valueOf("x".repeat(1_000_000)));
+
+    private final OpenTransactionRegistry open = new OpenTransactionRegistry();
+
+    @Test
+    void aClientIdBelongsToItsAccount() {
+        open.begin(ANN, START);
+        Owner bob = new Owner("bob", "bob", "c");
+        assertThat(open.queues(bob, START)).isFalse();
+        assertThatThrownBy(() -> open.take(bob, START)).hasMessageContaining("has no transaction");
+        assertThat(open.queues(ANN, START)).isTrue();
+    }
+
+    @Test
+    void anIdleTransactionRefusesWritesUntilItIsForgotten() {
+        open.begin(ANN, START);
+        open.add(ANN, SMALL, 10, START + OpenTransactionRegistry.IDLE_MILLIS - 1);
+        long idle = START + 2 * OpenTransactionRegistry.IDLE_MILLIS;
+        assertThat(open.queues(ANN, idle)).isTrue();
+        assertThatThrownBy(() -> open.add(ANN, SMALL, 10, idle)).hasMessageContaining("idle");
+        assertThat(open.queues(ANN, idle + OpenTransactionRegistry.KEPT_MILLIS)).isFalse();
+        assertThat(open.hasAny()).isFalse();
+    }
+
+    @Test
+    void aTransactionBeyondItsLimitsIsDiscarded() {
+        open.begin(ANN, START);
+        open.add(ANN, SMALL, 1, START);
+        assertThatThrownBy(() -> open.add(ANN, SMALL, 1, START)).hasMessageContaining("at most");
+        assertThatThrownBy(() -> open.take(ANN, START)).hasMessageContaining("discarded");
+        open.begin(ANN, START);
+        open.add(ANN, LARGE, 10, START);
+        open.add(ANN, LARGE, 10, START);
+        assertThatThrownBy(() -> open.add(ANN, LARGE, 10, START)).hasMessageContaining("4 MiB");
+    }
+
+    @Test
+    void allTransactionsShareTheirMemoryAndEachAccountHasItsNumber() {
+        for (int i = 0; i < OpenTransactionRegistry.OPEN_PER_ACCOUNT_MAX; i++) {
+            open.begin(ofBob(i), START);
+        }
+        assertThatThrownBy(() -> open.begin(ofBob(-1), START)).hasMessageContaining("one account");
+        open.begin(ANN, START);
+        for (int i = 0; i < 16; i++) {
+            open.add(ofBob(i), LARGE, 10, START);
+        }
+        assertThatThrownBy(() -> open.add(ofBob(16), LARGE, 10, START)).hasMessageContaining("32 MiB");
+        open.discard(ofBob(0), START);
+        open.add(ANN, LARGE, 10, START);
+        assertThat(open.take(ANN, START).steps).hasSize(1);
+    }
+
+    private static Owner ofBob(int client) {
+        return new Owner("bob", "bob", "c" + client);
+    }
+}

@@ -1,0 +1,347 @@
+package io.synap.server.data.pubsub;
+
+import static io.synap.server.data.pubsub.ChannelPatternTest.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.netty.channel.DefaultEventLoop;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.core.security.PermissionGrant;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Delivery on and between event loops. */
+class PubSubServiceTest {
+    private final DefaultEventLoop first = new DefaultEventLoop();
+    private final DefaultEventLoop second = new DefaultEventLoop();
+    private PubSubService hub =
+            new PubSubService(new PubSubLimits(1000, 64, 1 << 20), Clock.systemUTC(), () -> PubSubMeter.NONE);
+
+    @AfterEach
+    void stop() {
+        first.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+        second.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    /** Notes what it gets. */
+    private static final class Reader implements PubSubSubscriber {
+        final EventExecutor loop;
+        final List<String> got = Collections.synchronizedList(new ArrayList<>());
+        volatile int flushes;
+        volatile boolean full;
+        volatile EffectivePermissions rights = EffectivePermissions.ALL;
+        volatile int gaps;
+
+        Reader(EventExecutor loop) {
+            this.loop = loop;
+        }
+
+        @Override
+        public EventExecutor loop() {
+            return loop;
+        }
+
+        @Override
+        public void receive(PubSubMessage message, PubSubSubscription through) {
+            got.add(through.pattern().text() + " " + new String(message.payload(), StandardCharsets.UTF_8));
+        }
+
+        @Override
+        @SuppressWarnings("NonAtomicVolatileUpdate") // One thread writes.
+        public void flush() {
+            flushes++;
+        }
+
+        @Override
+        @SuppressWarnings("NonAtomicVolatileUpdate") // One thread writes.
+        public void missed() {
+            gaps++;
+        }
+
+        @Override
+        public EffectivePermissions rights() {
+            return rights;
+        }
+
+        @Override
+        public boolean isFull() {
+            return full;
+        }
+    }
+
+    private static <T> T on(EventExecutor loop, Callable<T> action) {
+        return loop.submit(action).syncUninterruptibly().getNow();
+    }
+
+    private PubSubSubscription subscribe(Reader reader, ChannelPattern pattern, @Nullable String group) {
+        return on(reader.loop, () -> hub.subscribe(reader, pattern, group));
+    }
+
+    private void unsubscribe(PubSubSubscription subscription) {
+        on(subscription.subscriber().loop(), () -> {
+            hub.unsubscribe(subscription);
+            return true;
+        });
+    }
+
+    private int publish(EventExecutor loop, String channel, String payload) {
+        return on(loop, () -> {
+            PubSubDispatcher own = hub.loop(loop);
+            return own.publish(hub.message(bytes(channel), bytes(payload), Map.of()));
+        });
+    }
+
+    /** Lets messages that are on their way arrive: each hand-over is a task behind those before. */
+    private void settle() {
+        for (int i = 0; i < 3; i++) {
+            on(first, () -> true);
+            on(second, () -> true);
+        }
+    }
+
+    @Test
+    void membersLeaveAGroupAfterTheOtherSubscribersOfItsPattern() {
+        ChannelPattern jobs = ChannelPattern.levels("jobs");
+        List<Reader> readers = List.of(new Reader(first), new Reader(first), new Reader(first));
+        List<PubSubSubscription> members =
+                readers.stream().map(each -> subscribe(each, jobs, "workers")).toList();
+        unsubscribe(subscribe(new Reader(first), jobs, null));
+        unsubscribe(members.get(0));
+        unsubscribe(members.get(2));
+        assertThat(publish(first, "jobs", "1")).isEqualTo(1);
+        unsubscribe(subscribe(new Reader(first), jobs, "others"));
+        assertThat(publish(first, "jobs", "2")).isEqualTo(1);
+        settle();
+        assertThat(readers.get(1).got).containsExactly("jobs 1", "jobs 2");
+    }
+
+    @Test
+    void everySubscriptionThatMatchesGetsTheMessage() {
+        Reader reader = new Reader(first);
+        subscribe(reader, ChannelPattern.channel(bytes("a.b")), null);
+        subscribe(reader, ChannelPattern.levels("a.*"), null);
+        subscribe(reader, ChannelPattern.glob(bytes("a*")), null);
+        subscribe(reader, ChannelPattern.glob(bytes("b*")), null);
+        subscribe(reader, ChannelPattern.shardChannel(bytes("a.b")), null);
+        assertThat(publish(first, "a.b", "1")).isEqualTo(3);
+        assertThat(publish(first, "x", "2")).isZero();
+        assertThat(reader.got).containsExactly("a.b 1", "a.* 1", "a* 1");
+        settle();
+        assertThat(reader.flushes).isEqualTo(1);
+    }
+
+    @Test
+    void otherLoopsAreReachedInOrder() {
+        Reader near = new Reader(first);
+        Reader far = new Reader(second);
+        subscribe(near, ChannelPattern.channel(bytes("c")), null);
+        subscribe(far, ChannelPattern.channel(bytes("c")), null);
+        List<String> sent = IntStream.range(0, 1000).mapToObj(i -> "c " + i).toList();
+        on(first, () -> {
+            PubSubDispatcher loop = hub.loop(first);
+            for (int i = 0; i < 1000; i++) {
+                assertThat(loop.publish(hub.message(bytes("c"), bytes("" + i), Map.of())))
+                        .isEqualTo(2);
+            }
+            return true;
+        });
+        assertThat(near.got).isEqualTo(sent);
+        settle();
+        assertThat(far.got).hasSize(1000);
+        assertThat(far.got).isEqualTo(sent);
+        settle();
+        assertThat(far.flushes).isGreaterThan(0);
+        assertThat(far.flushes).isLessThan(5);
+    }
+
+    @Test
+    void whatIsPublishedAfterAnotherMessageArrivesAfterIt() {
+        Reader byName = new Reader(second);
+        Reader byPattern = new Reader(second);
+        Reader inGroup = new Reader(second);
+        subscribe(byName, ChannelPattern.channel(bytes("c")), null);
+        subscribe(byPattern, ChannelPattern.levels("*"), null);
+        subscribe(inGroup, ChannelPattern.levels(">"), "workers");
+        on(first, () -> {
+            hub.loop(first).publish(hub.message(bytes("c"), bytes("1"), Map.of()));
+            // The first loop has not come to its other tasks, and the second publishes to its own subscribers.
+            assertThat(publish(second, "c", "2")).isEqualTo(3);
+            return hub.loop(first).publish(hub.message(bytes("c"), bytes("3"), Map.of()));
+        });
+        assertThat(hub.publish(hub.message(bytes("c"), bytes("4"), Map.of()))).isEqualTo(3);
+        settle();
+        assertThat(byName.got).containsExactly("c 1", "c 2", "c 3", "c 4");
+        assertThat(byPattern.got).containsExactly("* 1", "* 2", "* 3", "* 4");
+        assertThat(inGroup.got).containsExactly("> 1", "> 2", "> 3", "> 4");
+    }
+
+    @Test
+    void aThreadOutsideReachesEveryLoop() {
+        Reader near = new Reader(first);
+        Reader far = new Reader(second);
+        subscribe(near, ChannelPattern.levels(">"), null);
+        subscribe(far, ChannelPattern.levels(">"), null);
+        assertThat(hub.publish(hub.message(bytes("c"), bytes("1"), Map.of()))).isEqualTo(2);
+        settle();
+        assertThat(near.got).hasSize(1);
+        assertThat(far.got).hasSize(1);
+        assertThat(hub.published()).isEqualTo(1);
+        settle();
+        assertThat(hub.deliveries()).isEqualTo(2);
+    }
+
+    @Test
+    void aMessageAboutAKeyIsForClientsThatMayReadTheKey() {
+        Reader all = new Reader(first);
+        Reader some = new Reader(second);
+        some.rights = EffectivePermissions.of(List.of(PermissionGrant.of("kv:a*", List.of("read"))), "");
+        for (Reader each : List.of(all, some)) {
+            subscribe(each, ChannelPattern.channel(bytes("c")), null);
+            subscribe(each, ChannelPattern.levels("c"), "workers");
+        }
+        for (String key : List.of("b1", "b2", "a")) {
+            on(first, () -> hub.publish(hub.ownMessage(bytes("c"), bytes(key), PermissionDomain.KV, bytes(key))));
+        }
+        on(first, () -> hub.publish(hub.ownMessage(bytes("c"), bytes("room a"), PermissionDomain.STREAM, bytes("a"))));
+        settle();
+        assertThat(some.got).contains("c a").allMatch("c a"::equals);
+        assertThat(all.got).contains("c b1", "c b2", "c a", "c room a");
+        assertThat(Collections.frequency(all.got, "c b1") + Collections.frequency(all.got, "c b2"))
+                .as("the group selects a member that may read the key")
+                .isEqualTo(4);
+    }
+
+    @Test
+    void aQueueGroupGetsEachMessageOnceInTurns() {
+        List<Reader> readers = List.of(new Reader(first), new Reader(second), new Reader(first));
+        ChannelPattern pattern = ChannelPattern.levels("jobs.*");
+        readers.forEach(reader -> subscribe(reader, pattern, "workers"));
+        for (int i = 0; i < 30; i++) {
+            assertThat(publish(first, "jobs.x", "" + i)).isEqualTo(1);
+        }
+        settle();
+        readers.forEach(reader -> assertThat(reader.got).hasSize(10));
+        readers.get(1).full = true;
+        for (int i = 0; i < 30; i++) {
+            publish(first, "jobs.x", "" + i);
+        }
+        assertThat(readers.get(1).got).hasSize(10);
+    }
+
+    @Test
+    void whoHasUnsubscribedGetsNothingMore() {
+        Reader reader = new Reader(first);
+        PubSubSubscription one = subscribe(reader, ChannelPattern.channel(bytes("a")), null);
+        PubSubSubscription two = subscribe(reader, ChannelPattern.glob(bytes("*")), null);
+        unsubscribe(one);
+        unsubscribe(one);
+        publish(first, "a", "1");
+        unsubscribe(two);
+        assertThat(publish(first, "a", "2")).isZero();
+        assertThat(reader.got).containsExactly("* 1");
+        assertThat(hub.subscriptions()).isZero();
+        assertThat(hub.patternCount()).isZero();
+        assertThat(hub.channels(null, false)).isEmpty();
+    }
+
+    @Test
+    void whatWasPublishedBeforeIsNotForALateSubscriber() {
+        Reader early = new Reader(second);
+        Reader late = new Reader(second);
+        subscribe(early, ChannelPattern.channel(bytes("a")), null);
+        on(first, () -> {
+            hub.loop(first).publish(hub.message(bytes("a"), bytes("1"), Map.of()));
+            // The message is still on its way to the other loop.
+            subscribe(late, ChannelPattern.channel(bytes("a")), null);
+            hub.loop(first).publish(hub.message(bytes("a"), bytes("2"), Map.of()));
+            return true;
+        });
+        settle();
+        assertThat(early.got).hasSize(2);
+        assertThat(late.got).hasSize(1);
+        assertThat(late.got).containsExactly("a 2");
+    }
+
+    @Test
+    void limitsAreKept() {
+        hub = new PubSubService(new PubSubLimits(2, 8, 16), Clock.systemUTC(), () -> PubSubMeter.NONE);
+        Reader reader = new Reader(first);
+        subscribe(reader, ChannelPattern.channel(bytes("a")), null);
+        PubSubSubscription second = subscribe(reader, ChannelPattern.channel(bytes("b")), null);
+        assertThatThrownBy(() -> subscribe(reader, ChannelPattern.channel(bytes("c")), null))
+                .isInstanceOfSatisfying(
+                        SynapException.class, error -> assertThat(error.code()).isEqualTo(ErrorCode.OVERLOADED));
+        unsubscribe(second);
+        subscribe(reader, ChannelPattern.channel(bytes("c")), null);
+        assertThatThrownBy(() -> subscribe(reader, ChannelPattern.channel(new byte[9]), null))
+                .isInstanceOfSatisfying(
+                        SynapException.class, error -> assertThat(error.code()).isEqualTo(ErrorCode.CHANNEL_TOO_LONG));
+        assertThatThrownBy(() -> hub.message(bytes("c"), new byte[17], Map.of()))
+                .isInstanceOfSatisfying(
+                        SynapException.class, error -> assertThat(error.code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE));
+    }
+
+    @Test
+    void aLaggingLoopLosesMessagesAndIsNotified() {
+        hub = new PubSubService(new PubSubLimits(10, 64, 32 << 20), Clock.systemUTC(), () -> PubSubMeter.NONE);
+        Reader far = new Reader(second);
+        subscribe(far, ChannelPattern.channel(bytes("a")), null);
+        CountDownLatch busy = new CountDownLatch(1);
+        Future<Boolean> held = second.submit(() -> {
+            busy.await();
+            return true;
+        });
+        for (int i = 0; i < 5; i++) {
+            hub.publish(hub.message(bytes("a"), new byte[20 << 20], Map.of()));
+        }
+        busy.countDown();
+        assertThat(held.syncUninterruptibly().isSuccess()).isTrue();
+        settle();
+        assertThat(far.got).hasSize(3);
+        assertThat(far.gaps).isEqualTo(1);
+        assertThat(hub.dropped(MessageDropReason.LOOP_BACKLOG)).isEqualTo(2);
+        hub.publish(hub.message(bytes("a"), bytes("after"), Map.of()));
+        settle();
+        assertThat(far.got).hasSize(4);
+    }
+
+    @Test
+    void manySubscribersComeAndGo() {
+        Map<String, PubSubSubscription> standing = new HashMap<>();
+        Reader reader = new Reader(first);
+        on(first, () -> {
+            for (int i = 0; i < 300; i++) {
+                standing.put("c" + i, hub.subscribe(reader, ChannelPattern.channel(bytes("c" + i)), null));
+                standing.put("l" + i, hub.subscribe(reader, ChannelPattern.levels("l" + i + ".*.x"), null));
+                standing.put("g" + i, hub.subscribe(reader, ChannelPattern.glob(bytes("g" + i + "*")), null));
+            }
+            return true;
+        });
+        assertThat(publish(first, "c7", "1")).isEqualTo(1);
+        assertThat(publish(first, "l7.y.x", "2")).isEqualTo(1);
+        assertThat(publish(first, "g299.z", "3")).isEqualTo(3);
+        assertThat(hub.patternCount()).isEqualTo(600);
+        standing.values().forEach(this::unsubscribe);
+        assertThat(publish(first, "c7", "1")).isZero();
+        assertThat(publish(first, "l7.y.x", "2")).isZero();
+        assertThat(publish(first, "g299.z", "3")).isZero();
+        assertThat(hub.isEmpty()).isTrue();
+    }
+}

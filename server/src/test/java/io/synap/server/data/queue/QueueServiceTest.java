@@ -1,0 +1,299 @@
+package io.synap.server.data.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.engine.EngineOptions;
+import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.memory.LargeValue;
+import io.synap.engine.queue.MessageState;
+import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.QueueOperation.Header;
+import io.synap.protocol.operation.QueueOperation.Mode;
+import io.synap.protocol.operation.QueueOperation.Receipt;
+import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.MemoryBudget;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
+import java.lang.foreign.Arena;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The typed commands on queues: the operations they write, and what they refuse. */
+final class QueueServiceTest {
+    private static final long NOW = 1_000_000;
+    private static final String QUEUE = "jobs";
+
+    private final Arena arena = Arena.ofConfined();
+    private final StorageEngine engine = newEngine();
+    private final QueueService commands = commands(0);
+    private final NativeByteString name = text(QUEUE);
+
+    private static StorageEngine newEngine() {
+        return new StorageEngine(new EngineOptions(7, AccessTracking.NONE, 1 << 20));
+    }
+
+    private QueueService commands(long memoryMax) {
+        DataNode node = new DataNode(
+                engine,
+                null,
+                false,
+                new MemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
+                Clock.fixed(Instant.ofEpochMilli(NOW), ZoneOffset.UTC),
+                new SplittableRandom(1));
+        return new QueueService(node.newAccess(), new QueueLimits(100_000, 3));
+    }
+
+    @AfterEach
+    void close() {
+        engine.close();
+        arena.close();
+    }
+
+    private static NativeByteString text(String text) {
+        return new NativeByteString().set(text);
+    }
+
+    private static Bytes bytes(String text) {
+        return Bytes.utf8(text);
+    }
+
+    @Test
+    void whatTheCommandsWriteIsWhatTheCodecWrites() {
+        commands.configure(name, Mode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L));
+        QueueMessageOptions options = new QueueMessageOptions();
+        commands.beginPublish(name);
+        commands.add(text("plain"));
+        options.clear()
+                .set(QueueMessageField.PRIORITY, 9)
+                .set(QueueMessageField.TTL, 60_000)
+                .set(QueueMessageField.MAX_DELIVERIES, 7)
+                .set(QueueMessageField.DEDUP_ID, text("id"))
+                .set(QueueMessageField.ORDERING_KEY, text("key"))
+                .addHeader(text("a"), text("b"))
+                .addHeader(text("c"), text(""));
+        commands.add(text("rich"), options);
+        commands.add(text("later"), options.clear().set(QueueMessageField.DELAY, 500));
+        for (int i = 0; i < 5; i++) {
+            commands.add(text("m"));
+        }
+        assertThat(commands.publish().count()).isEqualTo(8);
+        receive("worker", 6, 9_000, false);
+        commands.beginAck(name);
+        commands.addDelivery(2, 1);
+        assertThat(commands.settle().number()).isEqualTo(1);
+        commands.beginNack(name, -1, text("busy"));
+        commands.addDelivery(1, 0);
+        commands.settle();
+        commands.beginReject(name, text("bad"));
+        commands.addDelivery(4, 1);
+        commands.addDelivery(5, 1);
+        assertThat(commands.settle().number()).isEqualTo(2);
+        commands.beginExtend(name, 70_000);
+        commands.addDelivery(6, 1);
+        assertThat(commands.settle().number()).isEqualTo(1);
+        commands.beginRedrive(name);
+        commands.addId(4);
+        assertThat(commands.settle().number()).isEqualTo(1);
+        commands.redriveMatching(name, DeathReason.REJECTED, text("ba"), 1, NOW + 1, 5, 3);
+        commands.endRedrive(name);
+        commands.beginRemove(name, false);
+        commands.addId(3);
+        commands.settle();
+        receive("eager", 1, 0, true);
+        commands.pause(name, true);
+        commands.purge(name, Scope.READY);
+        assertThat(shard(engine).digest()).isEqualTo(digestByCodec());
+    }
+
+    private long digestByCodec() {
+        Bytes queue = bytes(QUEUE);
+        QueueOperation.Message plain = message("m");
+        QueueOperation.Message rich = new QueueOperation.Message(
+                bytes("rich"),
+                9,
+                0,
+                60_000,
+                7,
+                bytes("id"),
+                bytes("key"),
+                List.of(new Header(bytes("a"), bytes("b")), new Header(bytes("c"), Bytes.EMPTY)));
+        QueueOperation.Message later =
+                new QueueOperation.Message(bytes("later"), -1, 500, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
+        List<QueueOperation> operations = List.of(
+                new QueueOperation.Configure(queue, Mode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L)),
+                new QueueOperation.Publish(
+                        queue, List.of(message("plain"), rich, later, plain, plain, plain, plain, plain)),
+                new QueueOperation.Receive(queue, bytes("worker"), 6, 9_000, false),
+                new QueueOperation.Ack(queue, List.of(new Receipt(2, 1))),
+                new QueueOperation.Nack(queue, -1, bytes("busy"), List.of(new Receipt(1, 0))),
+                new QueueOperation.Reject(queue, bytes("bad"), List.of(new Receipt(4, 1), new Receipt(5, 1))),
+                new QueueOperation.Extend(queue, 70_000, List.of(new Receipt(6, 1))),
+                new QueueOperation.Redrive(queue, List.of(4L)),
+                new QueueOperation.BeginRedrive(queue, DeathReason.REJECTED.code(), bytes("ba"), 1, NOW + 1, 5, 3),
+                new QueueOperation.EndRedrive(queue),
+                new QueueOperation.Remove(queue, false, List.of(3L)),
+                new QueueOperation.Receive(queue, bytes("eager"), 1, 0, true),
+                new QueueOperation.Configure(queue, Mode.UPDATE, Map.of(QueueSetting.PAUSED, 1L)),
+                new QueueOperation.Purge(queue, Scope.READY));
+        try (StorageEngine other = newEngine()) {
+            Shard shard = shard(other);
+            OperationOutcome outcome = new OperationOutcome();
+            for (QueueOperation operation : operations) {
+                long address = arena.allocate(OperationCodec.encodedLengthMax(operation))
+                        .address();
+                OperationCodec.encode(operation, address);
+                shard.lock();
+                shard.apply(address, NOW, outcome, ValueSink.NONE);
+                shard.unlock();
+            }
+            return shard.digest();
+        }
+    }
+
+    private static QueueOperation.Message message(String payload) {
+        return new QueueOperation.Message(bytes(payload), -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
+    }
+
+    private Shard shard(StorageEngine of) {
+        return of.shard(HashSlots.shardOf(name.address(), name.length()));
+    }
+
+    private List<Long> receive(String consumer, int most, long lease, boolean noAck) {
+        List<Long> ids = new ArrayList<>();
+        commands.receive(name, text(consumer), most, lease, noAck, each -> ids.add(QueueMessageBlock.id(each)));
+        return ids;
+    }
+
+    @Test
+    void whatIsOutOfBoundsIsRefusedBeforeItIsWritten() {
+        QueueMessageOptions options = new QueueMessageOptions();
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> commands.configure(text(""), Mode.EITHER, Map.of()));
+        assertRefused(
+                ErrorCode.INVALID_ARGUMENT,
+                () -> commands.configure(name, Mode.EITHER, Map.of(QueueSetting.DEFAULT_PRIORITY, 10L)));
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.PRIORITY, 10));
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.DELAY, -1));
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.TTL, 0));
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.MAX_DELIVERIES, 70_000));
+        assertRefused(
+                ErrorCode.INVALID_ARGUMENT,
+                () -> options.clear().set(QueueMessageField.DEDUP_ID, text("d".repeat(300))));
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().addHeader(text("h".repeat(20_000)), name));
+        commands.beginPublish(name);
+        assertRefused(ErrorCode.MESSAGE_TOO_LARGE, () -> commands.add(text("x".repeat(100_001))));
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> receive("", 1, 0, false));
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> receive("c", 0, 0, false));
+        assertThat(engine.queueCount()).isZero();
+        assertRefused(ErrorCode.QUEUE_NOT_FOUND, () -> commands.read(name, _ -> {}));
+    }
+
+    private static void assertRefused(ErrorCode code, ThrowingCallable call) {
+        assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        SynapException.class,
+                        thrown -> assertThat(thrown.code()).isEqualTo(code));
+    }
+
+    @Test
+    void thereAreAsManyQueuesAsTheLimitAllows() {
+        for (String queue : List.of("b", "c", "a")) {
+            assertThat(commands.configure(text(queue), Mode.CREATE, Map.of()).number())
+                    .isEqualTo(1);
+        }
+        assertRefused(ErrorCode.LIMIT_REACHED, () -> commands.configure(name, Mode.EITHER, Map.of()));
+        assertThat(commands.configure(text("a"), Mode.EITHER, Map.of()).rejection())
+                .isNull();
+        assertThat(commands.names(null, 2)).containsExactly(new byte[] {'a'}, new byte[] {'b'});
+        assertThat(commands.names(new byte[] {'b'}, 2)).containsExactly(new byte[] {'c'});
+    }
+
+    @Test
+    void deadLettersAreReadInPages() {
+        commands.configure(name, Mode.CREATE, Map.of());
+        commands.beginPublish(name);
+        for (int i = 0; i < 5; i++) {
+            commands.add(name);
+        }
+        commands.publish();
+        List<Long> ids = receive("c", 5, 0, false);
+        commands.beginReject(name, null);
+        ids.forEach(id -> commands.addDelivery(id, 1));
+        commands.settle();
+        List<Long> read = new ArrayList<>();
+        ValueSink sink = letter -> read.add(QueueMessageBlock.id(letter));
+        long cursor = commands.deadLetters(name, 0, 2, sink);
+        assertThat(read).containsExactly(1L, 2L);
+        cursor = commands.deadLetters(name, cursor, 3, sink);
+        assertThat(read).containsExactly(1L, 2L, 3L, 4L, 5L);
+        assertThat(cursor).isZero();
+        assertThat(commands.message(
+                        name,
+                        3,
+                        message -> assertThat(QueueMessageBlock.state(message)).isEqualTo(MessageState.DEAD)))
+                .isTrue();
+        assertThat(commands.message(name, 6, _ -> {})).isFalse();
+    }
+
+    @Test
+    void aLargePayloadCanBeHeldBeyondTheReceive() {
+        commands.configure(name, Mode.CREATE, Map.of());
+        commands.beginPublish(name);
+        NativeByteString payload = text("x".repeat(50_000));
+        commands.add(payload);
+        commands.publish();
+        List<LargeValue> held = new ArrayList<>();
+        commands.receive(name, name, 1, 0, true, message -> held.add(commands.retainLarge(message)));
+        try (LargeValue value = held.getFirst()) {
+            long copy = arena.allocate(50_000).address();
+            value.copy(0, 50_000, copy);
+            assertThat(RawMemory.same(payload.address(), copy, 50_000)).isTrue();
+        }
+    }
+
+    @Test
+    void whatDoesNotFitIntoMemoryIsRefusedAndWhatGivesMemoryBackIsNot() {
+        QueueService bounded = commands(20_000);
+        bounded.configure(name, Mode.CREATE, Map.of());
+        NativeByteString payload = text("x".repeat(1_000));
+        ShardAccessor access = bounded.access();
+        assertRefused(ErrorCode.OUT_OF_MEMORY, () -> {
+            for (int i = 0; i < 100; i++) {
+                access.tick();
+                bounded.beginPublish(name);
+                bounded.add(payload);
+                bounded.publish();
+            }
+        });
+        access.tick();
+        List<Long> ids = new ArrayList<>();
+        bounded.receive(name, name, 100, 0, false, message -> ids.add(QueueMessageBlock.id(message)));
+        assertThat(ids).hasSizeGreaterThan(10);
+        bounded.beginAck(name);
+        ids.forEach(id -> bounded.addDelivery(id, 0));
+        assertThat(bounded.settle().number()).isEqualTo(ids.size());
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.embedded;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.feed;
-
-import org.jspecify.annotations.NullMarked;

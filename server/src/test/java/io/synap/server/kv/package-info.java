@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.kv;
-
-import org.jspecify.annotations.NullMarked;

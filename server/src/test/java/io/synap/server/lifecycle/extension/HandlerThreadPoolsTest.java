@@ -1,0 +1,69 @@
+package io.synap.server.lifecycle.extension;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.analysis.command.LogCommand;
+import io.synap.analysis.command.ProjectPermission;
+import io.synap.server.Eventually;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class HandlerThreadPoolsTest {
+    private static final LogCommand READ = LogCommand.of("logs.read", ProjectPermission.READ, "");
+    private static final int THREADS = 4;
+
+    @Test
+    void stalledExportsLeaveThreadsForOtherProjects() throws Exception {
+        LogCommand export = READ.with(LogCommand.Trait.STREAMS);
+        HandlerThreadPools pools = new HandlerThreadPools(1, 0);
+        Callable<String> stalled = () -> {
+            new Semaphore(0).acquire();
+            return "";
+        };
+        try {
+            for (int i = 0; i < 100; i++) {
+                var _ = pools.run(export, i < 50 ? "first" : "second", stalled);
+            }
+            assertThat(pools.run(export, "quiet", () -> "answer").get()).isEqualTo("answer");
+
+            var _ = pools.run(export, "third", stalled);
+            assertThat(pools.isStarving(export)).isFalse();
+            assertThat(pools.run(export, "quiet", () -> "answer")).isNotDone();
+            assertThat(pools.isStarving(export)).isTrue();
+        } finally {
+            pools.close(Duration.ZERO);
+        }
+    }
+
+    @Test
+    void projectWithManyRequestsDelaysOnlyItself() throws Exception {
+        HandlerThreadPools pools = new HandlerThreadPools(1, 0);
+        Semaphore ends = new Semaphore(0);
+        Callable<String> slow = () -> {
+            ends.acquire();
+            return "";
+        };
+        try {
+            for (int i = 0; i < THREADS; i++) {
+                var _ = pools.run(READ, "busy", slow);
+            }
+            Eventually.until(() -> ends.getQueueLength() == THREADS);
+            for (int i = 0; i < HandlerThreadPools.REQUESTS_MAX / 2; i++) {
+                assertThat(pools.run(READ, "busy", slow)).isNotDone();
+            }
+            assertThat(pools.run(READ, "busy", slow).exceptionNow()).hasMessageContaining("too many requests");
+
+            CompletableFuture<String> other = pools.run(READ, "quiet", () -> "answer");
+            ends.release(2);
+
+            assertThat(other.get()).isEqualTo("answer");
+        } finally {
+            pools.close(Duration.ZERO);
+        }
+    }
+}

@@ -1,5 +1,0 @@
-/** Tests of the node: shard access and blocked clients. */
-@NullMarked
-package io.synap.server.node;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.notify;
-
-import org.jspecify.annotations.NullMarked;

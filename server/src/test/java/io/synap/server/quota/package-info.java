@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.quota;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.stream;
-
-import org.jspecify.annotations.NullMarked;

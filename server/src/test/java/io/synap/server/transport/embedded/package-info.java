@@ -1,0 +1,4 @@
+@NullMarked
+package io.synap.server.transport.embedded;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,263 @@
+package io.synap.server.transport.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.protocol.operation.SessionId;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.RetrySafety;
+import io.synap.server.core.node.MemoryBudget;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Collections, scripts and transactions by name and by route. */
+class CollectionHandlersTest {
+    private static final String BYTE = "{'value_base64':'/w==','encoding':'base64'}";
+    private static final HttpServerFixture server = new HttpServerFixture();
+    private static final SessionTestClient post = SessionTestClient.byPost(server, new SessionId(9, 9));
+
+    @BeforeEach
+    void flush() throws IOException {
+        ask("kv.flushall {}");
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static String ask(String line) throws IOException {
+        return post.ask(0, 0, line);
+    }
+
+    @Test
+    void everyCommandHasItsResult() throws IOException {
+        assertThat(differences(post, false)).isEmpty();
+    }
+
+    @Test
+    void byTextEveryWriteIsExecutedOnce() throws IOException {
+        try (SessionTestClient speaker = SessionTestClient.byText(server.port(), new SessionId(1, 1))) {
+            assertThat(differences(speaker, true)).isEmpty();
+        }
+    }
+
+    @Test
+    void byProtobufEveryWriteIsExecutedOnce() throws IOException {
+        try (SessionTestClient speaker = SessionTestClient.byProtobuf(server.port(), new SessionId(2, 2))) {
+            assertThat(differences(speaker, true)).isEmpty();
+        }
+    }
+
+    /** @param repeats whether each write is sent twice with its number */
+    private static List<String> differences(SessionTestClient speaker, boolean repeats) throws IOException {
+        List<String> wrong = new ArrayList<>();
+        long number = 0;
+        for (CollectionCommandSamples.Line line : CollectionCommandSamples.lines()) {
+            var spec = CommandCatalogue.get(line.command());
+            boolean twice = repeats
+                    && spec.retry() == RetrySafety.IN_SESSION
+                    && !line.request().contains("client_id");
+            long own = twice ? ++number : 0;
+            for (int i = 0; i < (twice ? 2 : 1); i++) {
+                String got = speaker.ask(own, own, line.request());
+                if (!got.contains(line.result())) {
+                    wrong.add(line + ", but attempt " + (i + 1) + " has " + got + "\n");
+                }
+            }
+        }
+        return wrong;
+    }
+
+    @Test
+    void aRepeatNeedsTheSameCommandAndAResultThatWasKept() throws IOException {
+        String large = "'" + "x".repeat(20_000) + "'";
+        ask("list.rpush {'key':'l','values':[" + large + ",'b','c']}");
+        assertThat(post.ask(1, 1, "list.lpop {'key':'l'}")).contains(large);
+        assertThat(post.ask(1, 1, "list.lpop {'key':'l'}")).isEqualTo("RESULT_FORGOTTEN");
+        assertThat(post.ask(2, 1, "list.lpop {'key':'l'}")).contains("['b']");
+        assertThat(post.ask(2, 1, "list.rpop {'key':'l'}")).isEqualTo("INVALID_ARGUMENT");
+        assertThat(post.ask(3, 3, "list.lpush {'key':'l','values':['a']}")).contains("'length':2");
+        assertThat(post.ask(2, 2, "list.lpop {'key':'l'}")).isEqualTo("SESSION_NUMBER_PASSED");
+        assertThat(ask("list.range {'key':'l'}")).contains("['a','c']");
+    }
+
+    @Test
+    void bytesThatAreNotTextSurvive() throws IOException {
+        assertThat(server.ask("PUT /api/v1/hashes/%FF/fields/%FF", "{'value_base64':'/w=='}"))
+                .contains("'key':" + BYTE, "'field':" + BYTE);
+        assertThat(ask("hash.getall {'key':" + BYTE + "}"))
+                .isEqualTo("{'fields':{},'fields_base64':{'/w==':" + BYTE + "},'count':1}");
+        assertThat(ask("hash.scan {'key':" + BYTE + "}")).contains("{'field':" + BYTE + ",'value':" + BYTE + "}");
+        ask("list.rpush {'key':'l','values':[" + BYTE + ",'é']}");
+        assertThat(ask("list.range {'key':'l'}")).contains("[" + BYTE + ",'é']");
+    }
+
+    @Test
+    void routesTakeTheirFieldsFromPathQueryAndBody() throws IOException {
+        ask("list.rpush {'key':'l','values':['a','b','c']}");
+        assertThat(server.ask("POST /list/l/trim?start=1&stop=1", "")).startsWith("200");
+        assertThat(server.ask("GET /api/v1/lists/l", "")).contains("['b']");
+        assertThat(server.ask("GET /api/v1/lists/l/items/1", "")).startsWith("404");
+        assertThat(server.ask("GET /api/v1/lists/l/items/x", "")).startsWith("400");
+        assertThat(server.ask("GET /api/v1/hashes/l", "")).startsWith("409").contains("WRONG_TYPE");
+        assertThat(server.ask("POST /api/v1/lists/l/lpop", "{'key':'other'}")).startsWith("400");
+    }
+
+    @Test
+    void popsWaitForTheirKeys() throws IOException {
+        var element = later("list.blpop {'keys':['no','l'],'wait_ms':60000}");
+        server.awaitWaiters(2);
+        var member = later("sortedset.bzpopmin {'keys':['z'],'wait_ms':60000}");
+        server.awaitWaiters(3);
+        ask("list.rpush {'key':'l','values':['a']}");
+        ask("sortedset.zadd {'key':'z','member':'m','score':'-inf'}");
+        assertThat(element.join()).isEqualTo("{'found':true,'key':'l','value':'a'}");
+        assertThat(member.join()).isEqualTo("{'found':true,'key':'z','member':'m','score':'-inf'}");
+    }
+
+    private static CompletableFuture<String> later(String line) {
+        CompletableFuture<String> answer = new CompletableFuture<>();
+        var _ = Thread.ofVirtual().start(() -> {
+            try {
+                answer.complete(ask(line));
+            } catch (IOException | RuntimeException failed) {
+                answer.completeExceptionally(failed);
+            }
+        });
+        return answer;
+    }
+
+    @Test
+    void longCommandsRunInSlicesAndLongResultsAreRefused() throws IOException {
+        for (int part = 0; part < 3; part++) {
+            String members = IntStream.range(part * 1000, part * 1000 + 1000)
+                    .mapToObj(i -> "'m" + i + "'")
+                    .collect(Collectors.joining(","));
+            ask("set.add {'key':'s','members':[" + members + "]}");
+        }
+        String keys = "'s',".repeat(50) + "'s'";
+        assertThat(ask("set.unionstore {'destination':'all','keys':[" + keys + "]}"))
+                .contains("'cardinality':3000");
+        assertThat(ask("set.union {'keys':[" + keys + "]}").split(",", -1)).hasSize(3000);
+        assertThat(ask("redis.call_ro {'args':['SRANDMEMBER','s',-1000000]}")).isEqualTo("REPLY_TOO_LARGE");
+        // JSON needs six bytes for each of its zeros.
+        ask("bitmap.setbit {'key':'zeros','offset':48000000,'value':1}");
+        assertThat(ask("redis.call_ro {'args':['GET','zeros']}")).isEqualTo("REPLY_TOO_LARGE");
+        assertThat(ask("redis.call {'args':['GETDEL','zeros']}")).isEqualTo("REPLY_TOO_LARGE");
+        ask("script.eval {'script':'redis.call(ARGV[1], KEYS[1],"
+                + " string.char(0):rep(6e6))','keys':['wide'],'args':['RPUSH']}");
+        assertThat(ask("list.lpop {'key':'wide'}")).isEqualTo("REPLY_TOO_LARGE");
+        assertThat(ask("redis.call_ro {'args':['EXISTS','zeros','wide']}")).contains("'result':2");
+    }
+
+    @Test
+    void aLongScriptLetsOthersRunUntilItIsKilled() throws IOException {
+        var endless = later("script.eval {'script':'while true do end'}");
+        while (ask("script.kill {}").contains("false")) {
+            assertThat(endless).isNotDone();
+        }
+        assertThat(endless.join()).isEqualTo("INVALID_ARGUMENT");
+    }
+
+    @Test
+    void functionsAreLoadedAndCalledByTheirArguments() throws IOException {
+        String load = "{'args':['FUNCTION','LOAD','#!lua name=l\\n"
+                + "redis.register_function([[one]],function() return 1 end)']}";
+        assertThat(ask("transaction.run {'commands':[{'command':'redis.call','payload':" + load + "}]}"))
+                .isEqualTo("NOT_SUPPORTED");
+        assertThat(post.ask(9, 0, "redis.call " + load)).isEqualTo("{'result':'l'}");
+        assertThat(ask("redis.call {'args':['FCALL','one',0]}")).isEqualTo("{'result':1}");
+    }
+
+    @Test
+    void queuedWritesAreOneStepAndOthersAreExecutedAtOnce() throws IOException {
+        assertThat(ask("kv.set {'key':'k','value':'1','client_id':'c'}")).contains("'written':true");
+        ask("transaction.multi {'client_id':'c'}");
+        assertThat(ask("kv.incr {'key':'k','client_id':'c'}")).contains("'queued':true");
+        assertThat(ask("kv.incr {'key':'k','client_id':'other'}")).contains("'value':2");
+        assertThat(ask("transaction.multi {'client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
+        assertThat(ask("transaction.exec {'client_id':'c'}")).contains("'results':[{'value':3");
+        assertThat(ask("kv.incr {'key':'k','client_id':'c'}")).contains("'value':4");
+    }
+
+    @Test
+    void aChangeOfAWatchedCollectionAborts() throws IOException {
+        ask("hash.set {'key':'h','field':'a','value':'1'}");
+        ask("transaction.watch {'keys':['h'],'client_id':'c'}");
+        ask("transaction.multi {'client_id':'c'}");
+        ask("kv.set {'key':'k','value':'1','client_id':'c'}");
+        ask("hash.set {'key':'h','field':'a','value':'2'}");
+        assertThat(ask("transaction.exec {'client_id':'c'}")).contains("'aborted':true");
+        assertThat(ask("kv.get {'key':'k'}")).isEqualTo("null");
+    }
+
+    @Test
+    void anEventInAWatchedRoomAborts() throws IOException {
+        ask("stream.create {'room':'r'}");
+        String append =
+                "transaction.run {'watch_rooms':{'r':0,'absent':0},'commands':[{'command':'stream.publish','payload':"
+                        + "{'room':'r','event':'e','data':'1'}},{'command':'kv.incr','payload':{'key':'k'}}]}";
+        assertThat(ask(append)).contains("'success':true");
+        assertThat(ask(append)).contains("'aborted':true");
+        assertThat(ask(append.replace("'r':0", "'r':1"))).contains("'value':2");
+    }
+
+    @Test
+    void aRefusedCommandDiscardsItsTransaction() throws IOException {
+        ask("transaction.multi {'client_id':'c'}");
+        ask("kv.set {'key':'k','value':'1','client_id':'c'}");
+        assertThat(ask("hash.set {'key':'h','client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
+        assertThat(ask("kv.set {'key':'k','value':'2','client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
+        assertThat(ask("transaction.exec {'client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
+        assertThat(ask("kv.get {'key':'k'}")).isEqualTo("null");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "'kv.set','payload':{'key':'result','value':@}",
+                "'redis.call','payload':{'args':['HSET','result','f',@]}",
+                "'stream.mpublish','payload':{'room':'results','events':[{'event':'e','data':@}]}"
+            })
+    void aTransactionThatDoesNotFitIntoMemoryChangesNothing(String store) throws IOException {
+        ask("list.rpush {'key':'jobs','values':['job']}");
+        String pop = "{'command':'list.lpop','payload':{'key':'jobs'}}";
+        MemoryBudget budget = server.node().budget();
+        long usual = budget.maxBytes();
+        budget.change(budget.usedBytes() + 10_000, EvictionPolicy.NOEVICTION);
+        try {
+            String large = store.replace("@", "'" + "x".repeat(50_000) + "'");
+            assertThat(ask("transaction.run {'commands':[{'command':" + large + "}," + pop + "]}"))
+                    .isEqualTo("OUT_OF_MEMORY");
+            assertThat(ask("transaction.run {'commands':[" + pop + "]}")).contains("['job']");
+        } finally {
+            budget.change(usual, EvictionPolicy.NOEVICTION);
+        }
+    }
+
+    @Test
+    void aTransactionCanSettleAMessageAndReadALargeValue() throws IOException {
+        String large = "'" + "x".repeat(20_000) + "'";
+        ask("kv.set {'key':'large','value':" + large + "}");
+        ask("queue.create {'queue':'q'}");
+        ask("queue.publish {'queue':'q','payload':'x'}");
+        ask("queue.receive {'queue':'q','consumer':'c'}");
+        assertThat(
+                        ask(
+                                "transaction.run"
+                                    + " {'commands':[{'command':'queue.ack','payload':{'queue':'q','receipt':'1-1'}},"
+                                    + "{'command':'kv.mdel','payload':{'keys':['no']}},{'command':'kv.get','payload':{'key':'large'}}]}"))
+                .endsWith("{'deleted':0}," + large + "]}");
+        assertThat(ask("queue.stats {'queue':'q'}")).contains("'acked':1");
+    }
+}

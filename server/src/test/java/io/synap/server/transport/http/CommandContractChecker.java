@@ -1,0 +1,56 @@
+package io.synap.server.transport.http;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.command.FieldSchema;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Compares what commands take and answer with what the catalogue says. Stateless. */
+final class CommandContractChecker {
+    /** What any command may have beside its own arguments. */
+    private static final Set<String> ANYWHERE =
+            Set.of("client_id", "consumer_id", "subscriber_id", "user_id", "request_id", "subscription", "credit");
+
+    private CommandContractChecker() {}
+
+    /** What differs, each in a sentence; nothing is expected of the result of a command that failed. */
+    static List<String> differences(CommandSpec command, JsonNode payload, JsonNode result) {
+        List<String> wrong = new ArrayList<>();
+        Set<String> known = new HashSet<>(ANYWHERE);
+        command.names().forEach(name -> known.add(name.argument()));
+        payload.fieldNames().forEachRemaining(name -> {
+            if (!known.contains(name) && !command.takes().knows(name)) {
+                wrong.add(command + " takes " + name);
+            }
+        });
+        if (result.isObject() && !command.answers().isEmpty()) {
+            for (FieldSchema.Field field : command.answers().fields()) {
+                JsonNode value = result.get(field.name());
+                if (value == null ? field.required() : !isOf(value, field.type())) {
+                    wrong.add(command + " answers " + field.name() + ": " + value);
+                }
+            }
+            result.fieldNames().forEachRemaining(name -> {
+                if (!command.answers().names().contains(name)) {
+                    wrong.add(command + " also answers " + name);
+                }
+            });
+        }
+        return wrong;
+    }
+
+    private static boolean isOf(JsonNode value, String type) {
+        return switch (type) {
+            case "string" -> value.isTextual();
+            case "integer" -> value.isIntegralNumber();
+            case "number" -> value.isNumber();
+            case "boolean" -> value.isBoolean();
+            case "array" -> value.isArray();
+            case "object" -> value.isObject();
+            default -> true;
+        };
+    }
+}

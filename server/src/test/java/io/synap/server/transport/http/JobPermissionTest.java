@@ -1,0 +1,120 @@
+package io.synap.server.transport.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.core.account.AccountFixture;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.security.PermissionGrant;
+import java.net.http.HttpResponse;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** The rights on a type of job are those on its queue. Jobs that make the server act need more. */
+class JobPermissionTest {
+    private static final AccountFixture lab = AccountFixture.withAdministrator();
+    private static final HttpServerFixture server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
+
+    @AfterAll
+    static void stop() {
+        server.close();
+        lab.close();
+    }
+
+    private static String key(String type, String... actions) {
+        return lab.key(List.of(PermissionGrant.of("queue:{logs}:jobs:" + type, List.of(actions))), 0);
+    }
+
+    private static String ask(String key, String line, String body) {
+        HttpResponse<byte[]> answer =
+                server.send(line.replace(" /", " /api/v1/"), body.replace('\'', '"'), "authorization", "Bearer " + key);
+        return answer.statusCode() + " " + HttpServerFixture.text(answer);
+    }
+
+    @Test
+    void eachActionNeedsItsRightAndOtherTypesStayHidden() {
+        String owner = key("secret", "read", "write", "configure");
+        String other = key("mine", "*");
+        String schedule = "{'id':'nightly','type':'secret','cron':'@yearly'}";
+        assertThat(ask(other, "POST /jobs", "{'type':'secret','handler':'worker'}"))
+                .startsWith("403");
+        assertThat(ask(owner, "POST /jobs", "{'type':'secret','handler':'worker'}"))
+                .startsWith("201");
+        assertThat(ask(key("secret", "configure"), "POST /jobs/schedules", schedule))
+                .startsWith("403");
+        assertThat(ask(owner, "POST /jobs/schedules", schedule)).startsWith("201");
+        assertThat(ask(key("secret", "read"), "POST /jobs/secret/run", "{}")).startsWith("403");
+        assertThat(ask(key("secret", "write"), "POST /jobs/secret/run", "{'key':'k'}"))
+                .startsWith("202");
+        assertThat(ask(key("secret", "read"), "POST /queues/%7Blogs%7D:jobs:secret/receive", "{}"))
+                .contains("1-1");
+        assertThat(ask(key("secret", "read"), "POST /jobs/secret/progress", "{'receipt':'1-1'}"))
+                .startsWith("200");
+
+        for (String list : List.of("", "/runs", "/schedules")) {
+            assertThat(ask(owner, "GET /jobs" + list, "")).contains("secret");
+            assertThat(ask(other, "GET /jobs" + list, "")).contains("\"total\":0");
+        }
+        for (String line : List.of(
+                "GET /jobs/secret",
+                "GET /jobs/absent",
+                "PUT /jobs/secret",
+                "DELETE /jobs/secret",
+                "POST /jobs/secret/run")) {
+            assertThat(ask(other, line, "")).as(line).startsWith("403");
+        }
+        assertThat(ask(other, "POST /jobs/secret/progress", "{'receipt':'1-1'}"))
+                .startsWith("403");
+        for (String line : List.of(
+                "GET /jobs/runs/secret:k",
+                "GET /jobs/schedules/nightly",
+                "GET /jobs/times?schedule=nightly",
+                "POST /jobs/schedules/nightly/run",
+                "POST /jobs/schedules/nightly/pause",
+                "DELETE /jobs/schedules/nightly")) {
+            assertThat(ask(other, line, "")).as(line).startsWith("404");
+        }
+    }
+
+    @Test
+    void aChangeRevealsNothingToACallerThatMayNotRead() {
+        String owner = key("blind", "*");
+        String blind = key("blind", "write", "configure");
+        ask(owner, "POST /jobs", "{'type':'blind','handler':'worker','description':'hidden'}");
+        ask(owner, "POST /jobs/schedules", "{'id':'b','type':'blind','cron':'@yearly','payload':'hidden'}");
+        ask(owner, "POST /jobs/blind/run", "{'key':'k','correlation_id':'hidden'}");
+        String queue = "'type':'blind','queue':'{logs}:jobs:blind'}";
+
+        Map.of(
+                        "POST /jobs/blind/run", "{'id':'blind:k'," + queue,
+                        "PUT /jobs/blind", "{" + queue,
+                        "PUT /jobs/schedules/b", "{'id':'b','type':'blind','paused':",
+                        "POST /jobs/schedules/b/pause", "{'id':'b','type':'blind','paused':true}",
+                        "POST /jobs/schedules/b/resume", "{'id':'b','type':'blind','paused':false}")
+                .forEach((line, shown) -> {
+                    String body = line.endsWith("/run") ? "{'key':'k'}" : "{}";
+                    assertThat(ask(blind, line, body))
+                            .startsWith("200 " + shown.replace('\'', '"'))
+                            .doesNotContain("hidden");
+                    assertThat(ask(owner, line, body)).as(line).contains("hidden");
+                });
+    }
+
+    @Test
+    void builtInJobsNeedAnAdministrator() {
+        String operator = key("*", "read", "write", "configure");
+        for (String line : List.of(
+                "POST /jobs/CLEANUP_LOGS/run",
+                "PUT /jobs/CLEANUP_LOGS",
+                "PUT /jobs/schedules/CLEANUP_LOGS",
+                "POST /jobs/schedules/CLEANUP_LOGS/run",
+                "POST /jobs/schedules/CLEANUP_LOGS/pause")) {
+            assertThat(ask(operator, line, "{}")).as(line).startsWith("403").contains("admin");
+        }
+        assertThat(ask(operator, "POST /jobs/schedules", "{'id':'s','type':'CLEANUP_LOGS','cron':'@daily'}"))
+                .startsWith("403");
+        assertThat(ask(lab.key(List.of(PermissionGrant.of("*", List.of("*"))), 0), "POST /jobs/HEALTH_CHECK/run", "{}"))
+                .startsWith("202");
+    }
+}

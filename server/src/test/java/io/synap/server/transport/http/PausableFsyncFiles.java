@@ -1,0 +1,40 @@
+package io.synap.server.transport.http;
+
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.StoredFile;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.CountDownLatch;
+
+/** Files whose fsyncs block while a test pauses them. Thread-safe. */
+final class PausableFsyncFiles {
+    private volatile CountDownLatch held = new CountDownLatch(0);
+
+    void hold() {
+        held = new CountDownLatch(1);
+    }
+
+    void release() {
+        held.countDown();
+    }
+
+    FileStore files() {
+        return held(FileStore.class, new DiskFileStore());
+    }
+
+    private <T> T held(Class<T> type, T real) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (_, method, arguments) -> {
+                    if (method.getName().equals("sync")) {
+                        held.await();
+                    }
+                    try {
+                        Object result = method.invoke(real, arguments);
+                        return result instanceof StoredFile file ? held(StoredFile.class, file) : result;
+                    } catch (InvocationTargetException failed) {
+                        throw failed.getCause();
+                    }
+                }));
+    }
+}

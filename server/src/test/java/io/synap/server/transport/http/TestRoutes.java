@@ -1,0 +1,78 @@
+package io.synap.server.transport.http;
+
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.MemoryBudget;
+import io.synap.server.data.feed.ChangeFeed;
+import io.synap.server.data.feed.ChangeFeedLimits;
+import io.synap.server.data.pubsub.PubSubLimits;
+import io.synap.server.data.pubsub.PubSubMeter;
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.lifecycle.family.CommandFamilies;
+import java.time.Clock;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** The routes and commands without a server. */
+final class TestRoutes {
+    private TestRoutes() {}
+
+    /** Those of an event loop, but for what WebSockets and server-sent events add. */
+    static List<HttpRoute> all() {
+        DataNode node = newNode();
+        CommandExecutor loop = newLoop(node);
+        return new OpenApiRoutes().joinedWith(HttpRoutes.of(loop, families(node, loop)), "1.2.3");
+    }
+
+    static List<SubscriptionRoute> livePaths() {
+        DataNode node = newNode();
+        return families(node, newLoop(node)).livePaths();
+    }
+
+    static CommandRegistry commands() {
+        DataNode node = newNode();
+        CommandExecutor loop = newLoop(node);
+        var _ = families(node, loop);
+        return loop.commands();
+    }
+
+    private static CommandFamilies families(DataNode node, CommandExecutor loop) {
+        PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        ChangeFeed feed = new ChangeFeed(node, null, ChangeFeedLimits.DEFAULTS);
+        return new CommandFamilies(
+                loop,
+                HttpServerFixture.services(
+                        node, AccessControl.OPEN, feed, new FakeAdmin(), pubSub, HttpServerFixture.logs(node)),
+                CommandMetricsRecorder.NONE);
+    }
+
+    private static CommandExecutor newLoop(DataNode node) {
+        return new CommandExecutor(
+                node,
+                AccessControl.OPEN,
+                HttpServerFixture.CALL_LIMITS,
+                CommandMetricsRecorder.NONE,
+                ImmediateEventExecutor.INSTANCE,
+                Runnable::run);
+    }
+
+    private static DataNode newNode() {
+        StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1024));
+        return new DataNode(
+                engine,
+                null,
+                false,
+                new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+                Clock.systemUTC(),
+                new SplittableRandom(1));
+    }
+}

@@ -1,0 +1,154 @@
+package io.synap.server.transport.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.core.account.AccountFixture;
+import io.synap.server.core.account.AccountWriter.Author;
+import io.synap.server.core.account.User;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.security.DelayedAuthenticator;
+import io.synap.server.core.security.PermissionGrant;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The ways by which the client of a WebSocket authenticates. */
+class WebSocketLoginTest {
+    private static final String GET = "{\"command\":\"kv.exists\",\"payload\":{\"key\":\"k\"}}";
+    private static final AccountFixture lab = AccountFixture.withAdministrator();
+    private static String key = "";
+    private static String token = "";
+    private static HttpServerFixture server;
+
+    @BeforeAll
+    static void start() {
+        key = lab.key(AccountFixture.granted("*"), 0);
+        token = lab.token("anna");
+        server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+        lab.close();
+    }
+
+    private static String ask(RawWebSocketClient client, String request) throws IOException {
+        client.text(request);
+        return new String(client.read().payload(), StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void theHandshakeHasTheKeyInItsHeader() throws IOException {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + key)) {
+            assertThat(ask(client, GET)).contains("\"exists\":false");
+        }
+    }
+
+    @Test
+    void aPageOffersItsTokenAsSubprotocol() throws IOException {
+        String offered = "Sec-WebSocket-Protocol: synap.v1.json, synap.token." + token;
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", offered)) {
+            assertThat(client.header("Sec-WebSocket-Protocol")).isEqualTo("synap.v1.json");
+            assertThat(ask(client, GET)).contains("\"exists\":false");
+        }
+    }
+
+    @Test
+    void aTokenInTheAddressAuthenticatesToo() throws IOException {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws?access_token=" + token)) {
+            assertThat(ask(client, GET)).contains("\"exists\":false");
+        }
+        assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/k?access_token=" + key, "")))
+                .contains("WRONG_CREDENTIALS");
+    }
+
+    @Test
+    void theFirstMessageAuthenticates() throws IOException {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
+            assertThat(ask(client, GET)).contains("UNAUTHENTICATED");
+            assertThat(ask(client, "{\"command\":\"connection.auth\",\"payload\":{\"token\":\"no\"}}"))
+                    .contains("WRONG_CREDENTIALS");
+            String credentials = "{\"user\":\"root\",\"password\":\"" + AccountFixture.PASSWORD + "\"}";
+            assertThat(ask(client, "{\"command\":\"connection.auth\",\"payload\":" + credentials + "}"))
+                    .contains("\"success\":true");
+            assertThat(ask(client, GET)).contains("\"exists\":false");
+        }
+    }
+
+    @Test
+    void aTokenIsRenewedOnTheOpenConnection() throws IOException {
+        String late = lab.token("berta");
+        try (RawWebSocketClient renewed = RawWebSocketClient.open(server, "/ws?access_token=" + late);
+                RawWebSocketClient forgotten = RawWebSocketClient.open(server, "/ws?access_token=" + late)) {
+            String subscribe = "{\"command\":\"pubsub.subscribe\",\"payload\":{\"topics\":[\"news\"]}}";
+            assertThat(ask(renewed, subscribe)).contains("\"success\":true");
+            assertThat(ask(forgotten, subscribe)).contains("\"success\":true");
+            String next = lab.tokenFor("berta", 600);
+            assertThat(ask(renewed, "{\"command\":\"connection.auth\",\"payload\":{\"token\":\"" + next + "\"}}"))
+                    .contains("berta");
+            lab.clock.advance(Duration.ofMinutes(5));
+            RawWebSocketClient.Frame last = forgotten.read();
+            assertThat(last.opcode()).isEqualTo(RawWebSocketClient.CLOSE);
+            assertThat(last.payload()).startsWith(4401 >> 8, 4401 & 0xff);
+            assertThat(ask(renewed, GET)).contains("\"exists\":false");
+        }
+    }
+
+    @Test
+    void subscriptionsEndWhenTheClientLogsInWithOtherPermissions() throws IOException {
+        String lesser = lab.key(AccountFixture.granted("other*"), 0);
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + key)) {
+            assertThat(ask(client, "{\"command\":\"pubsub.subscribe\",\"payload\":{\"topics\":[\"news\"]}}"))
+                    .contains("\"success\":true");
+            assertThat(ask(client, "{\"command\":\"connection.auth\",\"payload\":{\"token\":\"" + lesser + "\"}}"))
+                    .contains("\"success\":true");
+            RawWebSocketClient.Frame last = client.read();
+            assertThat(last.opcode()).isEqualTo(RawWebSocketClient.CLOSE);
+            assertThat(new String(last.payload(), StandardCharsets.UTF_8)).contains("permissions of the client");
+        }
+    }
+
+    @Test
+    void aWaitingCommandEndsWhenItsPermissionDoes() throws IOException {
+        User zoe = lab.user("zoe", PermissionGrant.of("queue", List.of("read", "configure")));
+        String auth = "{\"command\":\"connection.auth\",\"payload\":{\"user\":\"zoe\",\"password\":\""
+                + AccountFixture.PASSWORD + "\"}}";
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
+            assertThat(ask(client, auth)).contains("\"success\":true");
+            assertThat(ask(client, "{\"command\":\"queue.create\",\"payload\":{\"queue\":\"jobs\"}}"))
+                    .contains("\"success\":true");
+            client.text("{\"command\":\"queue.receive\","
+                    + "\"payload\":{\"queue\":\"jobs\",\"consumer\":\"zoe\",\"wait_ms\":60000}}");
+            server.awaitWaiters(1);
+            lab.accounts
+                    .changes()
+                    .setRights(new Author("root", ""), zoe.name(), List.of("reader"), List.of())
+                    .toCompletableFuture()
+                    .join();
+            assertThat(client.read().opcode()).isEqualTo(RawWebSocketClient.CLOSE);
+        }
+    }
+
+    @Test
+    void aLoginOutlastsThePermissionsOfTheOneBefore() throws IOException {
+        DelayedAuthenticator login = new DelayedAuthenticator();
+        try (HttpServerFixture slow = new HttpServerFixture(new AccessControl(login, List.of()));
+                RawWebSocketClient client = RawWebSocketClient.open(slow, "/ws", "Authorization: Bearer key")) {
+            client.command("connection.auth", "{'user':'ann','password':'secret'}");
+            login.acceptAfterTheKeyHasChanged();
+            assertThat(client.readText()).contains("'success':true");
+        }
+    }
+
+    @Test
+    void aPathWithASubscriptionNeedsCredentials() throws IOException {
+        assertThat(server.send("GET /api/v1/kv/live?keys=a", "", "accept", "text/event-stream")
+                        .statusCode())
+                .isEqualTo(401);
+    }
+}

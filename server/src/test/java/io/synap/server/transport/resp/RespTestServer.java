@@ -1,0 +1,363 @@
+package io.synap.server.transport.resp;
+
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.protocol.resp.RespLimits;
+import io.synap.replication.log.WriteAheadLog;
+import io.synap.server.DelayedQuorum;
+import io.synap.server.TestEventLoops;
+import io.synap.server.cluster.replica.ReplicationAdmin;
+import io.synap.server.cluster.replica.StubReplicationAdmin;
+import io.synap.server.config.LiveSettings;
+import io.synap.server.config.RedisConfig;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.account.TestAccounts;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.MemoryBudget;
+import io.synap.server.core.time.NodeClock;
+import io.synap.server.core.tls.ListenerTls;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.data.pubsub.PubSubLimits;
+import io.synap.server.data.pubsub.PubSubMeter;
+import io.synap.server.data.pubsub.PubSubService;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** A server of the Redis protocol on a free port, with its own node. */
+public final class RespTestServer implements AutoCloseable {
+    /** When all snapshots are complete: in the year 2096, after every start. */
+    static final long SNAPSHOT_MILLIS = 4_000_000_000_000L;
+
+    private static final int VALUE_BYTES_MAX = 16 * 1024 * 1024;
+
+    private final Vertx vertx = TestEventLoops.start();
+    private final StorageEngine engine;
+    private final DelayedQuorum.@Nullable OfNode majority;
+    private final DataNode node;
+    private final PubSubService pubSub;
+    private final RespServer server;
+    private final int port;
+    private final AtomicInteger bufferLimits = new AtomicInteger();
+
+    private RespTestServer(
+            long memoryMax,
+            Function<StorageEngine, @Nullable WriteAheadLog> openLog,
+            UnaryOperator<RespSettings> change) {
+        this(memoryMax, openLog, change, NodeClock.of(Clock.systemUTC()), DelayedQuorum.EVERYWHERE, AccessControl.OPEN);
+    }
+
+    private RespTestServer(
+            long memoryMax,
+            Function<StorageEngine, @Nullable WriteAheadLog> openLog,
+            UnaryOperator<RespSettings> change,
+            NodeClock time,
+            boolean late,
+            AccessControl control) {
+        engine = new StorageEngine(new EngineOptions(7, AccessTracking.LRU, VALUE_BYTES_MAX));
+        WriteAheadLog own = openLog.apply(engine);
+        majority = own == null && late ? new DelayedQuorum.OfNode(engine) : null;
+        WriteAheadLog log = majority == null ? own : majority.log();
+        node = new DataNode(
+                engine,
+                log,
+                log != null,
+                new MemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
+                time,
+                new SplittableRandom(1));
+        RespSettings settings =
+                change.apply(RespSettings.defaults("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
+        pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        LiveSettings live = new LiveSettings(SynapConfig.defaults());
+        server = new RespServer(
+                vertx,
+                settings,
+                ListenerTls.NONE,
+                PeerTls.NONE,
+                node,
+                control,
+                pubSub,
+                new FakeAdmin(live, TestAccounts.of(node)),
+                () -> new FakeMetrics(bufferLimits));
+        live.onChange(changed -> server.change(new RespDynamicSettings(
+                changed.resp().connectionsMax(),
+                TimeUnit.SECONDS.toMillis(changed.resp().idleTimeoutSeconds()),
+                changed.resp().slowlogSlowerThanMicros(),
+                changed.resp().slowlogEntriesMax())));
+        live.onChange(changed -> node.notifications().enable(changed.pubsub().notices()));
+        port = join(server.start());
+    }
+
+    /** The handlers of the Redis protocol, for a server of another transport. */
+    public static RedisCommandBridge.Source commands(DataNode node, AccessControl control, PubSubService pubSub) {
+        RespSharedState shared = new RespSharedState(
+                RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
+                node,
+                control,
+                pubSub,
+                new FakeAdmin(new LiveSettings(SynapConfig.defaults()), TestAccounts.of(node)));
+        return (access, loop, bytesMax) ->
+                new InProcessRespExecutor(shared, new FakeMetrics(new AtomicInteger()), access, loop, bytesMax);
+    }
+
+    static RespTestServer start() {
+        return start(settings -> settings);
+    }
+
+    static RespTestServer start(UnaryOperator<RespSettings> change) {
+        return new RespTestServer(0, engine -> null, change);
+    }
+
+    static RespTestServer by(NodeClock time) {
+        return new RespTestServer(
+                0, engine -> null, settings -> settings, time, DelayedQuorum.EVERYWHERE, AccessControl.OPEN);
+    }
+
+    static RespTestServer with(AccessControl control) {
+        return new RespTestServer(
+                0,
+                engine -> null,
+                settings -> settings,
+                NodeClock.of(Clock.systemUTC()),
+                DelayedQuorum.EVERYWHERE,
+                control);
+    }
+
+    /** As a member of a cluster with a late majority. */
+    static RespTestServer ofMajority() {
+        return new RespTestServer(
+                0, engine -> null, settings -> settings, NodeClock.of(Clock.systemUTC()), true, AccessControl.OPEN);
+    }
+
+    /** With one event loop, so that a published message has arrived when the publisher has its reply. */
+    static RespTestServer onOneLoop() {
+        return start(settings -> RespSettings.defaults(settings.host(), 0, 1, VALUE_BYTES_MAX));
+    }
+
+    /** With one event loop, where requests wait above this size of unread replies. */
+    static RespTestServer waitingAt(long unreadBytes) {
+        RespSettings usual = RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX);
+        return start(settings -> new RespSettings(
+                usual.host(),
+                usual.port(),
+                usual.eventLoops(),
+                usual.limits(),
+                usual.tuning(),
+                usual.heldBytesMax(),
+                unreadBytes,
+                usual.outputBytesMax(),
+                usual.outputStallMillis(),
+                usual.pushBytesMax(),
+                usual.buffersBytesMax(),
+                usual.heldBatchesMax(),
+                usual.streams(),
+                usual.queues()));
+    }
+
+    static RespTestServer withMemory(long memoryMax) {
+        return new RespTestServer(memoryMax, engine -> null, settings -> settings);
+    }
+
+    /** With a log; every reply waits until it is synced. */
+    static RespTestServer gated(Function<StorageEngine, @Nullable WriteAheadLog> openLog) {
+        return new RespTestServer(0, openLog, settings -> settings);
+    }
+
+    static RespSettings withLimits(
+            RespSettings settings, RespLimits limits, int connectionsMax, long idleMillis, long outputMax) {
+        RespDynamicSettings tuning = settings.tuning();
+        return with(
+                settings,
+                limits,
+                new RespDynamicSettings(connectionsMax, idleMillis, tuning.slowMicros(), tuning.slowEntriesMax()),
+                outputMax,
+                settings.outputStallMillis(),
+                settings.pushBytesMax(),
+                settings.buffersBytesMax());
+    }
+
+    static RespSettings withBuffers(RespSettings settings, long stallMillis, long buffersMax) {
+        return with(
+                settings,
+                settings.limits(),
+                settings.tuning(),
+                settings.outputBytesMax(),
+                stallMillis,
+                settings.pushBytesMax(),
+                buffersMax);
+    }
+
+    static RespSettings withPushes(RespSettings settings, long pushBytesMax) {
+        return with(
+                settings,
+                settings.limits(),
+                settings.tuning(),
+                settings.outputBytesMax(),
+                settings.outputStallMillis(),
+                pushBytesMax,
+                settings.buffersBytesMax());
+    }
+
+    private static RespSettings with(
+            RespSettings settings,
+            RespLimits limits,
+            RespDynamicSettings tuning,
+            long outputMax,
+            long stallMillis,
+            long pushBytesMax,
+            long buffersMax) {
+        return new RespSettings(
+                settings.host(),
+                settings.port(),
+                settings.eventLoops(),
+                limits,
+                tuning,
+                settings.heldBytesMax(),
+                settings.outputWaitBytes(),
+                outputMax,
+                stallMillis,
+                pushBytesMax,
+                buffersMax,
+                settings.heldBatchesMax(),
+                settings.streams(),
+                settings.queues());
+    }
+
+    private static <T> T join(Future<T> future) {
+        return future.toCompletionStage()
+                .toCompletableFuture()
+                .orTimeout(20, TimeUnit.SECONDS)
+                .join();
+    }
+
+    int port() {
+        return port;
+    }
+
+    DataNode node() {
+        return node;
+    }
+
+    DelayedQuorum.OfNode majority() {
+        return Objects.requireNonNull(majority);
+    }
+
+    PubSubService pubSub() {
+        return pubSub;
+    }
+
+    /** The number of connections that were closed because their buffers exceeded a limit. */
+    int bufferLimitsExceeded() {
+        return bufferLimits.get();
+    }
+
+    RespServer server() {
+        return server;
+    }
+
+    /** Stops the server and its event loops; the stored data can still be read. */
+    void stop() {
+        join(server.stop());
+        join(vertx.close());
+    }
+
+    @Override
+    public void close() {
+        stop();
+        if (majority != null) {
+            majority.close();
+        }
+        engine.close();
+    }
+
+    /** The operations of the whole server, with the real settings; snapshots complete at once. */
+    private static final class FakeAdmin implements RespAdminOperations {
+        private final AccountAuthenticator accounts;
+        private final RedisConfig names;
+        private volatile long lastSnapshotMillis;
+
+        FakeAdmin(LiveSettings live, AccountAuthenticator accounts) {
+            this.accounts = accounts;
+            this.names = new RedisConfig(live);
+        }
+
+        @Override
+        public AccountAuthenticator accounts() {
+            return accounts;
+        }
+
+        @Override
+        public ReplicationAdmin replication() {
+            return new StubReplicationAdmin();
+        }
+
+        @Override
+        public Map<String, String> configGet(String glob) {
+            return names.get(glob);
+        }
+
+        @Override
+        public CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait) {
+            return names.commit(pairs);
+        }
+
+        @Override
+        public void info(String section, BiConsumer<String, Object> line) {
+            if (section.equals("server")) {
+                line.accept("synap_version", "test");
+            }
+        }
+
+        @Override
+        public Future<Void> snapshotNow() {
+            lastSnapshotMillis = SNAPSHOT_MILLIS;
+            return Future.succeededFuture();
+        }
+
+        @Override
+        public long lastSnapshotMillis() {
+            return lastSnapshotMillis;
+        }
+
+        @Override
+        public void shutdown(boolean snapshot) {}
+    }
+
+    /** Counts what the tests check. */
+    private record FakeMetrics(AtomicInteger bufferLimits) implements RespCommandMetrics {
+        @Override
+        public void done(int commandIndex) {}
+
+        @Override
+        public void missed(int commandIndex) {}
+
+        @Override
+        public void failed(int commandIndex) {}
+
+        @Override
+        public void batch(int commands, long nanos, @Nullable RequestSpan span) {}
+
+        @Override
+        public void bufferLimitExceeded() {
+            bufferLimits.incrementAndGet();
+        }
+    }
+}

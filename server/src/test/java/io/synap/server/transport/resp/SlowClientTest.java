@@ -1,0 +1,267 @@
+package io.synap.server.transport.resp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufAllocatorMetricProvider;
+import io.synap.server.Eventually;
+import io.synap.server.core.node.RequestHeapBudget;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A client that asks and does not read must not hurt the server or the others. */
+@Timeout(value = 120, unit = TimeUnit.SECONDS)
+class SlowClientTest {
+    private static final int VALUE_BYTES = 8 * 1024 * 1024;
+    private static final int REQUESTS = 500;
+
+    @Test
+    void unreadLargeValuesTakeBoundedMemoryAndArriveWholeInTheEnd() throws Exception {
+        String value = "v".repeat(VALUE_BYTES);
+        unreadValues(value);
+    }
+
+    @Test
+    void unreadSmallValuesTakeBoundedMemoryAndArriveWholeInTheEnd() throws Exception {
+        unreadValues("v".repeat(10_000));
+    }
+
+    @Test
+    void aWholePipelineMayBeSentBeforeItsRepliesAreRead() throws Exception {
+        String key = "k".repeat(2_000);
+        String value = "v".repeat(1_000);
+        int requests = 15_000;
+        try (RespTestServer server = RespTestServer.start();
+                RawRespConnection client = new RawRespConnection(server.port(), 64 * 1024)) {
+            assertThat(client.call("SET", key, value)).isEqualTo("+OK\r\n");
+            client.send(RawRespConnection.encode(List.of("GET", key)).repeat(requests));
+            String reply = "$1000\r\n" + value + "\r\n";
+            for (int i = 0; i < requests; i++) {
+                assertThat(client.reply()).isEqualTo(reply);
+            }
+            assertThat(server.bufferLimitsExceeded()).isZero();
+        }
+    }
+
+    @Test
+    void aLargeRequestMayFollowManyUnreadReplies() throws Exception {
+        String value = "v".repeat(1_000);
+        int requests = 7_500;
+        try (RespTestServer server = RespTestServer.waitingAt(8_000_000);
+                RawRespConnection client = new RawRespConnection(server.port(), 4 * 1024)) {
+            assertThat(client.call("SET", "k", value)).isEqualTo("+OK\r\n");
+            client.send("GET k\r\n".repeat(requests)
+                    + RawRespConnection.encode(List.of("SET", "large", "x".repeat(2 * VALUE_BYTES))));
+            String reply = "$1000\r\n" + value + "\r\n";
+            for (int i = 0; i < requests; i++) {
+                assertThat(client.reply()).isEqualTo(reply);
+            }
+            assertThat(client.reply()).isEqualTo("+OK\r\n");
+        }
+    }
+
+    @Test
+    void whatWasHandedOutInPartIsNotRefused() throws Exception {
+        int messages = 20_000;
+        try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1_024));
+                RawRespConnection client = new RawRespConnection(server.port())) {
+            assertThat(client.call("QCREATE", "jobs")).isEqualTo("+OK\r\n");
+            for (int i = 0; i < messages; i += 100) {
+                client.send(RawRespConnection.encode(List.of("QPUBLISH", "jobs", "job"))
+                        .repeat(100));
+                for (int j = 0; j < 100; j++) {
+                    assertThat(client.reply()).startsWith("$");
+                }
+            }
+            client.send("QRECEIVE jobs me COUNT " + messages + " NOACK\r\n");
+            assertThat(client.reply()).startsWith("*" + messages + "\r\n");
+            assertThat(server.bufferLimitsExceeded()).isZero();
+        }
+    }
+
+    @Test
+    void manyClientsThatDoNotReadLeaveBuffersForOthers() throws Exception {
+        int clients = 150;
+        try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            assertThat(other.call("SET", "a", "v".repeat(10_000))).isEqualTo("+OK\r\n");
+            long before = bufferBytes();
+            List<RawRespConnection> slow = new ArrayList<>();
+            for (int i = 0; i < clients; i++) {
+                RawRespConnection each = new RawRespConnection(server.port(), 4 * 1024);
+                each.send("GET a\r\n".repeat(2_000));
+                slow.add(each);
+                assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+            }
+            assertThat(bufferBytes() - before).isLessThan(64L * 1024 * 1024);
+            assertThat(other.call("STRLEN", "a")).isEqualTo(":10000\r\n");
+            for (RawRespConnection each : slow) {
+                each.close();
+            }
+            awaitBuffersAtMost(other, 0);
+        }
+    }
+
+    @Test
+    void aClientThatTakesNothingIsClosedAfterAWhile() throws Exception {
+        try (RespTestServer server =
+                        RespTestServer.start(s -> RespTestServer.withBuffers(s, 500, s.buffersBytesMax()));
+                RawRespConnection other = new RawRespConnection(server.port());
+                RawRespConnection slow = new RawRespConnection(server.port(), 4 * 1024)) {
+            assertThat(other.call("SET", "a", "v".repeat(10_000))).isEqualTo("+OK\r\n");
+            slow.send("GET a\r\n".repeat(2_000));
+            Eventually.holds(() -> {
+                assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+                return server.bufferLimitsExceeded() > 0;
+            });
+            assertThat(slow.untilClosed().length()).isLessThan(20_000_000);
+            assertThat(server.bufferLimitsExceeded()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void whatManySmallArgumentsTakeOnTheHeapIsCounted() throws Exception {
+        try (RespTestServer server = RespTestServer.start();
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            long before = RequestHeapBudget.OF_PROCESS.taken();
+            try (RawRespConnection sending = new RawRespConnection(server.port())) {
+                sending.send("*500002\r\n" + "$0\r\n\r\n".repeat(500_000));
+                while (RequestHeapBudget.OF_PROCESS.taken() - before < 500_000 * 8L) {
+                    assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+                }
+            }
+            while (RequestHeapBudget.OF_PROCESS.taken() > before) {
+                assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+            }
+        }
+    }
+
+    @Test
+    void requestsThatOnlyClaimToBeLargeTakeFewBuffers() throws Exception {
+        try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            long before = bufferBytes();
+            List<RawRespConnection> claiming = new ArrayList<>();
+            for (int i = 0; i < 200; i++) {
+                RawRespConnection each = new RawRespConnection(server.port());
+                each.send("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$16000000\r\nabc");
+                claiming.add(each);
+                assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+            }
+            assertThat(bufferBytes() - before).isLessThan(32L * 1024 * 1024);
+            for (RawRespConnection each : claiming) {
+                each.close();
+            }
+            awaitBuffersAtMost(other, 0);
+        }
+    }
+
+    @Test
+    void unfinishedRequestsDoNotKeepBuffersShortForEver() throws Exception {
+        long buffers = 4L * 1024 * 1024;
+        try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 500, buffers));
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            List<RawRespConnection> unfinished = new ArrayList<>();
+            for (int i = 0; i < 12; i++) {
+                RawRespConnection each = new RawRespConnection(server.port());
+                each.send("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$250000\r\n" + "v".repeat(200_000));
+                unfinished.add(each);
+            }
+            Eventually.holds(() -> {
+                assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+                return server.bufferLimitsExceeded() > 0;
+            });
+            awaitBuffersAtMost(other, buffers / 2);
+            for (RawRespConnection each : unfinished) {
+                each.close();
+            }
+        }
+    }
+
+    @Test
+    void whatKeysGathersIsCountedBeforeItIsSent() throws Exception {
+        try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1024 * 1024));
+                RawRespConnection client = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            String filler = "k".repeat(1_000);
+            for (int i = 0; i < 20; i++) {
+                StringBuilder sets = new StringBuilder();
+                for (int j = 0; j < 1_000; j++) {
+                    sets.append(RawRespConnection.encode(List.of("SET", filler + (i * 1_000 + j), "")));
+                }
+                other.send(sets.toString());
+                for (int j = 0; j < 1_000; j++) {
+                    assertThat(other.reply()).isEqualTo("+OK\r\n");
+                }
+            }
+            client.send("KEYS *\r\n");
+            Eventually.until(() -> server.server().buffers().isExceeded());
+            assertThat(client.reply()).startsWith("*20000\r\n");
+            assertThat(server.bufferLimitsExceeded()).isZero();
+            assertThat(other.call("KEYS", filler + "7")).isEqualTo("*1\r\n$1001\r\n" + filler + "7\r\n");
+            awaitBuffersAtMost(other, 0);
+        }
+    }
+
+    /** Asks until buffers hold no more; the test's timeout bounds it. */
+    private static void awaitBuffersAtMost(RawRespConnection other, long bytesMax) throws IOException {
+        long held = Long.MAX_VALUE;
+        while (held > bytesMax) {
+            held = other.call("INFO", "memory")
+                    .lines()
+                    .filter(line -> line.startsWith("mem_clients_normal:"))
+                    .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(':') + 1)))
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
+    private static void unreadValues(String value) throws Exception {
+        try (RespTestServer server = RespTestServer.start();
+                RawRespConnection slow = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            assertThat(other.call("SET", "big", value)).isEqualTo("+OK\r\n");
+            long before = bufferBytes();
+            int requests = value.length() > 1_000_000 ? REQUESTS / 10 : REQUESTS * 20;
+            CompletableFuture<Void> sending = CompletableFuture.runAsync(() -> sendGets(slow, requests));
+            Eventually.holds(slow::hasReply);
+            for (int i = 0; i < 2_000; i++) {
+                assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
+            }
+            assertThat(bufferBytes() - before).isLessThan(48L * 1024 * 1024);
+            assertThat(other.call("DEL", "big")).isEqualTo(":1\r\n");
+            int whole = 0;
+            for (int i = 0; i < requests; i++) {
+                String reply = slow.reply();
+                if (!reply.equals("$-1\r\n")) {
+                    whole++;
+                    assertThat(reply.length()).isGreaterThan(value.length());
+                }
+            }
+            assertThat(whole).isPositive();
+            sending.get(20, TimeUnit.SECONDS);
+            assertThat(slow.call("PING")).isEqualTo("+PONG\r\n");
+        }
+    }
+
+    private static void sendGets(RawRespConnection slow, int requests) {
+        try {
+            for (int i = 0; i < requests; i++) {
+                slow.send("GET big\r\n");
+            }
+        } catch (IOException failed) {
+            throw new IllegalStateException(failed);
+        }
+    }
+
+    private static long bufferBytes() {
+        return ByteBufAllocator.DEFAULT instanceof ByteBufAllocatorMetricProvider provider
+                ? provider.metric().usedDirectMemory()
+                : 0;
+    }
+}

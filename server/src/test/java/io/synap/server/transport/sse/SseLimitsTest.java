@@ -1,0 +1,33 @@
+package io.synap.server.transport.sse;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.core.node.ConnectionBufferBudget;
+import org.junit.jupiter.api.Test;
+
+/** Many slow clients together are bounded, and clients that read their events get more. */
+final class SseLimitsTest {
+    private static final long SHARED = 32 << 20;
+    private static final int EACH = 1 << 20;
+
+    private final ConnectionBufferBudget shared = new ConnectionBufferBudget(SHARED);
+
+    @Test
+    void theMoreAllStreamsHoldTheLessEachMayHold() {
+        SseLimits limits = new SseLimits(EACH, 0, 0, SHARED);
+        shared.changed(SHARED / 2);
+        assertThat(limits.streamBytesMax(shared)).isEqualTo(EACH);
+        shared.changed(1);
+        assertThat(limits.streamBytesMax(shared)).isEqualTo(SseLimits.TIGHT_BYTES_MAX);
+        shared.changed(SHARED / 2);
+        assertThat(limits.streamBytesMax(shared)).isEqualTo(1);
+        shared.changed(-SHARED);
+        assertThat(limits.streamBytesMax(shared)).isEqualTo(EACH);
+    }
+
+    @Test
+    void theSharedLimitNeverRaisesTheLimitOfOneStream() {
+        shared.changed(SHARED);
+        assertThat(new SseLimits(4096, 0, 0, SHARED).streamBytesMax(shared)).isEqualTo(4096);
+    }
+}

@@ -1,0 +1,15 @@
+// Run from the repository's root: tests/lint/node_modules/.bin/eslint --config tests/lint/eslint.config.js FILE...
+import js from '@eslint/js';
+import svelte from 'eslint-plugin-svelte';
+import { defineConfig } from 'eslint/config';
+import globals from 'globals';
+import typescript from 'typescript-eslint';
+
+export default defineConfig(
+  js.configs.recommended,
+  typescript.configs.recommended,
+  svelte.configs.recommended,
+  // Browser tests and the client have code for both runtimes in one file.
+  { languageOptions: { globals: { ...globals.browser, ...globals.node } } },
+  { files: ['**/*.svelte', '**/*.svelte.ts'], languageOptions: { parserOptions: { parser: typescript.parser } } },
+);

@@ -1,0 +1,65 @@
+package io.synap.scripts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ConsoleIT {
+    private static final Path BUNDLE =
+            CheckoutProcessRunner.CHECKOUT.resolve("server/src/main/resources/io/synap/server/transport/http/console");
+
+    private static List<String> names(Path folder) throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.map(file -> file.getFileName().toString()).sorted().toList();
+        }
+    }
+
+    @Test
+    void bundleIsSmall() throws IOException {
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        for (String name : names(BUNDLE)) {
+            try (OutputStream out = new GZIPOutputStream(compressed)) {
+                Files.copy(BUNDLE.resolve(name), out);
+            }
+        }
+
+        assertThat(compressed.size()).isBetween(1, 250_000);
+    }
+
+    @Test
+    @Tag("ci")
+    void bundleIsThatOfTheSources(@TempDir Path built) throws Exception {
+        CheckoutProcessRunner.withNode("console").run("npm", "run", "build", "--", "--outDir", built.toString());
+
+        assertThat(names(BUNDLE)).isEqualTo(names(built));
+        for (String name : names(built)) {
+            assertThat(Files.mismatch(BUNDLE.resolve(name), built.resolve(name)))
+                    .as("the first difference in %s; run 'npm run build' in console, and commit the result", name)
+                    .isEqualTo(-1);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void sourcesAreFormattedAndTyped() throws Exception {
+        CheckoutProcessRunner.withNode("console").run("npm", "run", "check");
+    }
+
+    @Test
+    @Tag("ci")
+    void pagesWorkInABrowser() throws Exception {
+        CheckoutProcessRunner.require("chromium");
+
+        CheckoutProcessRunner.withNode("console").assertTestsPass();
+    }
+}

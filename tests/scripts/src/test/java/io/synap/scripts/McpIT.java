@@ -1,0 +1,12 @@
+package io.synap.scripts;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("ci")
+final class McpIT {
+    @Test
+    void officialClientsAndConformanceSuiteAcceptTheServer() throws Exception {
+        CheckoutProcessRunner.withNode("tests/mcp").assertTestsPass();
+    }
+}

@@ -1,0 +1,44 @@
+package io.synap.scripts.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.scripts.CheckoutProcessRunner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Types every command of the README and docs/tutorial.md from top to bottom, and compares what is printed. */
+@Tag("ci")
+final class TutorialIT {
+    private static final String RESTART = "start it again";
+
+    @Test
+    void everyCommandAnswersAsPrinted() throws IOException {
+        CheckoutProcessRunner.require("curl");
+        CheckoutProcessRunner.require("redis-cli");
+        Path folder = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "tutorial")
+                .toAbsolutePath();
+        String[] parts = Files.readString(CheckoutProcessRunner.CHECKOUT.resolve("docs/tutorial.md"))
+                .split(RESTART, -1);
+        assertThat(parts).hasSize(2);
+        MarkdownPage tutorial = MarkdownPage.of("docs/tutorial.md", parts[0]);
+        assertThat(tutorial.blocks().stream().flatMap(block -> block.typed().stream()))
+                .hasSizeGreaterThan(15);
+
+        // A reader comes from the README, with the same data.
+        type(folder, List.of(MarkdownPage.read("README.md"), tutorial));
+        type(folder, List.of(MarkdownPage.of("docs/tutorial.md after the restart", parts[1])));
+    }
+
+    private static void type(Path folder, List<MarkdownPage> pages) throws IOException {
+        try (DocsTestServer server = DocsTestServer.start(folder, "")) {
+            ShellTranscriptChecker terminal =
+                    new ShellTranscriptChecker(new BashRunner(folder, server.environment()), server.ports());
+            pages.forEach(page -> page.blocks().forEach(terminal::type));
+            assertThat(server.stop()).isZero();
+        }
+    }
+}

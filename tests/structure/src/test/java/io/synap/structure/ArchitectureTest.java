@@ -1,0 +1,231 @@
+package io.synap.structure;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.Timer;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Who may know whom. ARCHITECTURE.md states the same rules in prose. */
+@Tag("ci")
+final class ArchitectureTest {
+    private static final JavaClasses CLASSES = new ClassFileImporter()
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .importPackages("io.synap");
+
+    /** WebSockets, server-sent events and MCP are opened over HTTP, so they know it; it does not know them. */
+    private static final List<String> TRANSPORTS = List.of("websocket", "sse", "mcp", "resp", "embedded");
+
+    /** It runs in the Vert.x of an application. */
+    private static final DescribedPredicate<JavaClass> VERTX_MIDDLEWARE =
+            describe("the middleware for Vert.x", type -> type.getName().startsWith("io.synap.middleware.Vertx"));
+
+    @Test
+    void everyModuleIsRead() {
+        for (String module : List.of(
+                "protocol",
+                "engine",
+                "replication",
+                "client",
+                "cli",
+                "analysis",
+                "server",
+                "middleware",
+                "examples",
+                "bench")) {
+            assertThat(CLASSES.stream().map(JavaClass::getPackageName))
+                    .as(module)
+                    .anyMatch(name -> name.startsWith("io.synap." + module));
+        }
+    }
+
+    @Test
+    void protocolDependsOnNoOtherModule() {
+        moduleSeesOnly("protocol");
+    }
+
+    @Test
+    void engineReplicationAndClientSeeOnlyProtocol() {
+        moduleSeesOnly("engine", "protocol");
+        moduleSeesOnly("replication", "protocol");
+        moduleSeesOnly("client", "protocol");
+    }
+
+    @Test
+    void theCommandLineSeesOnlyTheClientAndProtocol() {
+        moduleSeesOnly("cli", "client", "protocol");
+    }
+
+    @Test
+    void theMiddlewareDependsOnNoOtherModule() {
+        moduleSeesOnly("middleware");
+    }
+
+    @Test
+    void examplesSeeOnlyTheClient() {
+        moduleSeesOnly("examples", "client");
+    }
+
+    @Test
+    void analysisSeesOnlyTheClient() {
+        // The errors of the client have the codes of the one table.
+        moduleSeesOnly("analysis", "client", "protocol.error");
+    }
+
+    @Test
+    void benchIsUsedByNobodyAndSeesOnlyProtocolAndTheClient() {
+        moduleSeesOnly("bench", "protocol", "client");
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.synap.bench..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.synap.bench..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyTheServerKnowsTheNetworkLibraries() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.synap.server..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.vertx..", "io.netty..", "com.hazelcast..")
+                .because("ports are stated where they are needed and filled in by the server")
+                .check(CLASSES.that(not(VERTX_MIDDLEWARE)));
+    }
+
+    @Test
+    void transportsDoNotKnowEachOther() {
+        for (String transport : List.of("http", "websocket", "sse", "mcp", "resp", "embedded")) {
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.synap.server." + transport + "..")
+                    .should()
+                    .dependOnClassesThat(resideInAnyPackage(TRANSPORTS.stream()
+                            .filter(other -> !other.equals(transport))
+                            .map(other -> "io.synap.server." + other + "..")
+                            .toArray(String[]::new)))
+                    .because("what two transports share belongs to the commands behind them")
+                    .check(CLASSES);
+        }
+    }
+
+    @Test
+    void commandsDoNotKnowWhatCarriesThem() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(
+                        "io.synap.server.core.dispatch..",
+                        "io.synap.server.core.value..",
+                        "io.synap.server.lifecycle.family..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "io.synap.server.transport.http..",
+                        "io.synap.server.transport.websocket..",
+                        "io.synap.server.transport.sse..",
+                        "io.synap.server.transport.resp..",
+                        "io.synap.server.transport.embedded..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void packagesHaveNoCycles() {
+        slices().assignedFrom(new PackageSlices()).should().beFreeOfCycles().check(CLASSES);
+    }
+
+    @Test
+    void theEngineIsDeterministic() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.synap.engine..")
+                .should()
+                .accessTargetWhere(describe("a clock, chance, identity or a thread", ArchitectureTest::isIndeterminate))
+                .orShould()
+                .dependOnClassesThat(sourcesOfChanceOrConcurrency())
+                .because("the same operations must give the same state on every copy, at every replay")
+                .check(CLASSES);
+    }
+
+    /** Every package is a slice of its own, however deep it lies. */
+    private static final class PackageSlices implements SliceAssignment {
+        @Override
+        public SliceIdentifier getIdentifierOf(JavaClass type) {
+            return SliceIdentifier.of(type.getPackageName());
+        }
+
+        @Override
+        public String getDescription() {
+            return "every package";
+        }
+    }
+
+    private static void moduleSeesOnly(String module, String... others) {
+        List<String> allowed = new ArrayList<>(List.of(packageOf(module)));
+        for (String other : others) {
+            allowed.add(packageOf(other));
+        }
+        noClasses()
+                .that()
+                .resideInAPackage(packageOf(module))
+                .should()
+                .dependOnClassesThat(
+                        resideInAnyPackage("io.synap..").and(resideOutsideOfPackages(allowed.toArray(String[]::new))))
+                .allowEmptyShould(true)
+                .check(CLASSES);
+    }
+
+    private static String packageOf(String module) {
+        return "io.synap." + module + "..";
+    }
+
+    /** Waiting for a lock is allowed: the operations of a shard are ordered by the lock, which knows its holder. */
+    private static boolean isIndeterminate(JavaAccess<?> access) {
+        String owner = access.getTargetOwner().getName();
+        String name = access.getTarget().getName();
+        return switch (owner) {
+            case "java.lang.System" ->
+                Set.of("currentTimeMillis", "nanoTime", "identityHashCode").contains(name);
+            case "java.lang.Math", "java.lang.StrictMath" -> name.equals("random");
+            case "java.lang.Thread" ->
+                !name.equals("onSpinWait")
+                        && !(access.getOriginOwner().getSimpleName().equals("ShardLock")
+                                && Set.of("currentThread", "threadId").contains(name));
+            case "java.util.UUID" -> name.equals("randomUUID");
+            default -> owner.startsWith("java.time.") && name.equals("now");
+        };
+    }
+
+    private static DescribedPredicate<JavaClass> sourcesOfChanceOrConcurrency() {
+        return assignableTo(Random.class)
+                .or(assignableTo(ThreadLocalRandom.class))
+                .or(assignableTo(java.time.Clock.class))
+                .or(assignableTo(Executor.class))
+                .or(assignableTo(Timer.class))
+                .or(assignableTo("java.util.random.RandomGenerator"))
+                .as("clocks, random generators, timers or executors");
+    }
+}
