@@ -107,7 +107,7 @@ public final class Logging {
         // It warns about each attempt to reach a member that is away; what matters is logged by the cluster.
         levels.put("org.apache.ratis", Level.ERROR);
         levels.put("io.synap", own);
-        config.levels().forEach((name, level) -> levels.put(name, level(level)));
+        LoggerAliases.resolve(config.levels()).forEach((name, level) -> levels.put(name, level(level)));
         // Loggers without a level have that of their package.
         context.getLoggerList().forEach(logger -> logger.setLevel(levels.get(logger.getName())));
         levels.forEach((name, level) -> context.getLogger(name).setLevel(level));

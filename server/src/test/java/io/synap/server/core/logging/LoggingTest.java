@@ -13,6 +13,7 @@ import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import io.synap.replication.raft.RaftNode;
 import io.synap.server.config.LoggingConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tracing.RequestSpan;
@@ -118,6 +119,26 @@ class LoggingTest {
         Logging.setLevels(context, config());
         assertThat(http.isDebugEnabled()).isFalse();
         assertThat(vertx.isDebugEnabled()).isFalse();
+    }
+
+    @Test
+    void releasedNamesOfClassesAndPackagesSetLevels() {
+        Logger raft = context.getLogger(RaftNode.class);
+        for (String name : List.of("io.synap.replication.consensus", "io.synap.replication.consensus.Consensus")) {
+            Logging.setLevels(context, config("logging.levels={io.synap.replication: warn, " + name + ": debug}"));
+            assertThat(raft.isDebugEnabled()).as(name).isTrue();
+            assertThat(log.isDebugEnabled()).isFalse();
+
+            Logging.setLevels(context, config("logging.levels={io.synap.replication.raft: warn, " + name + ": debug}"));
+            assertThat(raft.isInfoEnabled()).as(name).isFalse();
+        }
+    }
+
+    @Test
+    void everyLoggerAliasNamesAClass() {
+        assertThat(LoggerAliases.load().values())
+                .isNotEmpty()
+                .allMatch(name -> getClass().getResource("/" + name.toString().replace('.', '/') + ".class") != null);
     }
 
     @Test

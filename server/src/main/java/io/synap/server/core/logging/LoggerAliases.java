@@ -1,0 +1,55 @@
+package io.synap.server.core.logging;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+
+/** Lets {@code logging.levels} name a class or a package as a released version did. Stateless. */
+final class LoggerAliases {
+    private LoggerAliases() {}
+
+    /** Adds the loggers whose released name has a level. A level for the logger's own name has priority. */
+    static <T> Map<String, T> resolve(Map<String, T> configured) {
+        if (configured.isEmpty()) {
+            return configured;
+        }
+        Map<String, T> levels = new HashMap<>(configured);
+        Properties aliases = load();
+        for (String released : aliases.stringPropertyNames()) {
+            String logger = aliases.getProperty(released);
+            if (nearestAncestor(logger, configured.keySet()).stream().allMatch(own -> isWithin(released, own))) {
+                nearestAncestor(released, configured.keySet())
+                        .map(configured::get)
+                        .ifPresent(level -> levels.put(logger, level));
+            }
+        }
+        return levels;
+    }
+
+    /** The name of each logger by its released name. */
+    static Properties load() {
+        try (InputStream in =
+                Objects.requireNonNull(LoggerAliases.class.getResourceAsStream("logger-aliases.properties"))) {
+            Properties aliases = new Properties();
+            aliases.load(in);
+            return aliases;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Optional<String> nearestAncestor(String logger, Set<String> names) {
+        return names.stream().filter(name -> isWithin(logger, name)).max(Comparator.comparingInt(String::length));
+    }
+
+    private static boolean isWithin(String logger, String ancestor) {
+        return (logger + ".").startsWith(ancestor + ".");
+    }
+}
