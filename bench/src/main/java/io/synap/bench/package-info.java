@@ -1,6 +1,6 @@
 /**
  * Benchmarks that compare Synap with Redis, RabbitMQ and NATS on the same machine. Reading order: {@code BenchMain},
- * {@code row.BenchmarkRow} and one row, {@code load.OpenLoopGenerator} for keys, {@code broker.BrokerLoadGenerator} for
+ * {@code harness.BenchmarkRow} and one row, {@code load.OpenLoopGenerator} for keys, {@code broker.BrokerLoadGenerator} for
  * messages, {@code pubsub.FanoutLoadGenerator} for pub/sub, {@code websocket.WebSocketEventLoop} for WebSockets,
  * {@code report.SuiteResults}, {@code guard}.
  */

@@ -10,7 +10,7 @@ import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogCapacity;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;

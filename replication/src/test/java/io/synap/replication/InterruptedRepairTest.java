@@ -8,7 +8,7 @@ import io.synap.replication.backup.Restore;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;

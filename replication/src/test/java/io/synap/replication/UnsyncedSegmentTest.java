@@ -9,7 +9,7 @@ import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -1,5 +1,8 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;

@@ -1,6 +1,8 @@
 package io.synap.bench.row;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.report.BenchmarkMetric;

@@ -1,5 +1,7 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkTarget;
 import io.synap.bench.pubsub.PubSubTopology;
 import io.synap.bench.server.PersistenceMode;
 import java.util.ArrayList;

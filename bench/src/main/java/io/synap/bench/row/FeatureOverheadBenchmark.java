@@ -1,6 +1,10 @@
 package io.synap.bench.row;
 
 import com.sun.net.httpserver.HttpServer;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.SampleCollector;
+import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.WrkRunner;
 import io.synap.bench.report.BenchmarkRowResult;

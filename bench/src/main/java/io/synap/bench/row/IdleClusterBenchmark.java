@@ -1,5 +1,8 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;

@@ -1,6 +1,11 @@
 package io.synap.bench.row;
 
 import io.synap.bench.gclog.GcLog;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.SampleCollector;
+import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;

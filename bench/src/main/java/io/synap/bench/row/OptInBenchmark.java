@@ -1,5 +1,7 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.report.BenchmarkRowResult;
 import java.io.IOException;
 import java.util.Optional;

@@ -1,5 +1,8 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.ProcFile;
 import java.io.IOException;

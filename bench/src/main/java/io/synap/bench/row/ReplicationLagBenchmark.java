@@ -1,5 +1,10 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.ReplicaUnderTest;
+import io.synap.bench.harness.SampleCollector;
+import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.RespClient;

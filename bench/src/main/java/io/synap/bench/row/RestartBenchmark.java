@@ -1,5 +1,10 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.SampleCollector;
+import io.synap.bench.harness.SnapshotRequester;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.RespClient;

@@ -2,6 +2,11 @@ package io.synap.bench.row;
 
 import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.broker.SynapQueueClient;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkTarget;
+import io.synap.bench.harness.SampleCollector;
+import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;

@@ -1,8 +1,8 @@
 package io.synap.bench.suite;
 
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.row.BenchmarkEnvironment;
-import io.synap.bench.row.BenchmarkRow;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.ComparedServerSelection;
 import io.synap.bench.system.ChildProcessRegistry;

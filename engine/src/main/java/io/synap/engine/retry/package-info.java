@@ -1,4 +1,4 @@
-/** Retries for queues and groups: delays, and making dead letters available again. */
+/** Retries for queues and groups: delays, failed deliveries, and making dead letters available again. */
 @NullMarked
 package io.synap.engine.retry;
 

@@ -3,6 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.index.PagedIndex;
+import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationBodyReader;

@@ -1,6 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.index.HandleTable;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;

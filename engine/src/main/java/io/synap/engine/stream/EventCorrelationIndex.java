@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.index.HandleTable;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.operation.EventFields;

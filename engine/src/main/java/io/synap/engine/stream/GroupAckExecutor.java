@@ -2,6 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
+import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.DeliveryFailureKind;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;

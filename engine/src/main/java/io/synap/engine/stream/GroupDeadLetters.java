@@ -1,6 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.OperationBodyReader;

@@ -3,6 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
+import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.protocol.operation.DeathReason;
 
 /**

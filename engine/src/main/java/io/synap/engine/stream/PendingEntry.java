@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 import org.jspecify.annotations.Nullable;

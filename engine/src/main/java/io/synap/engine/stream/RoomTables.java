@@ -1,6 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.index.HandleTable;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import java.util.ArrayList;

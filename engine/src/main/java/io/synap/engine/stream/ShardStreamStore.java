@@ -4,6 +4,7 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.index.HandleTable;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.LargeValueAllocator;

@@ -5,6 +5,7 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
+import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.synap.engine.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.error.ErrorCode;

@@ -5,7 +5,7 @@ import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;

@@ -7,7 +7,7 @@ import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogOptions;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;

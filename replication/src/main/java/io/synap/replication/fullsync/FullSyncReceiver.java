@@ -9,7 +9,7 @@ import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogOptions;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;

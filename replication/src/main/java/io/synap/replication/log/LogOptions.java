@@ -1,5 +1,7 @@
 package io.synap.replication.log;
 
+import io.synap.replication.segment.SegmentHeader;
+
 /**
  * Options and limits of the operation log.
  *

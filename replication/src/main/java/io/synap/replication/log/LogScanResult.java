@@ -2,6 +2,7 @@ package io.synap.replication.log;
 
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
+import io.synap.replication.segment.LiveSegment;
 import java.util.List;
 
 /**

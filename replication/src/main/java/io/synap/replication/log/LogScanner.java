@@ -7,6 +7,8 @@ import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
+import io.synap.replication.segment.LiveSegment;
+import io.synap.replication.segment.SegmentNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

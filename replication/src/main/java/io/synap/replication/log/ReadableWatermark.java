@@ -1,6 +1,7 @@
 package io.synap.replication.log;
 
 import io.synap.replication.history.SequenceVector;
+import io.synap.replication.segment.LiveSegment;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 

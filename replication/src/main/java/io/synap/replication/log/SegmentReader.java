@@ -4,6 +4,8 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
+import io.synap.replication.segment.SegmentHeader;
+import io.synap.replication.segment.SegmentNames;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -292,7 +292,7 @@ final class ClusterJoiner implements AutoCloseable {
     private void ensureCompatible(String leader) throws IOException {
         MemberCapabilities leaderCapabilities;
         try {
-            leaderCapabilities = group.call(leader).capabilities();
+            leaderCapabilities = group.fetchStatus(leader).capabilities();
         } catch (IOException unreachable) {
             LOG.debug("{} does not answer", leader, unreachable);
             return;

@@ -222,7 +222,7 @@ public final class RaftGroupClient {
     }
 
     /** Fetches the status of a member. */
-    public MemberStatus call(String name) throws IOException {
+    public MemberStatus fetchStatus(String name) throws IOException {
         return MemberStatus.parse(call(name, Message.EMPTY, REPLY_TIME_MAX));
     }
 

@@ -8,7 +8,7 @@ import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

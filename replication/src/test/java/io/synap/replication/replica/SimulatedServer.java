@@ -23,7 +23,7 @@ import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.RecordBuilder;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.IOException;
 import java.nio.file.Path;

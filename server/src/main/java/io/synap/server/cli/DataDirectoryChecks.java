@@ -5,7 +5,7 @@ import io.synap.replication.StartRefusedException;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileLockedException;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import java.io.IOException;

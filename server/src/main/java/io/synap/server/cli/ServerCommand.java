@@ -2,8 +2,8 @@ package io.synap.server.cli;
 
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.logging.Logging;
-import io.synap.server.core.node.RequestHeapBudget;
 import io.synap.server.lifecycle.ServerVersion;
 import io.synap.server.lifecycle.SynapServer;
 import java.io.IOException;

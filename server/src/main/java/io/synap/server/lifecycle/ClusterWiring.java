@@ -117,7 +117,7 @@ public final class ClusterWiring {
                     storage.node(),
                     group,
                     Objects.requireNonNull(storage.source()).log());
-            features.shareState(rpc.rpcs());
+            features.shareState(rpc.rpcClient());
             return () -> {
                 copy.close();
                 rpc.close();

@@ -33,11 +33,11 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.core.node.LeaderTracker;
 import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.time.ClockSources;
 import io.synap.server.core.time.NodeClock;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -113,13 +113,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
                 var _ = persistence.promote();
             }
             ReplicatedLog replicatedLog =
-                    persistence != null && config.cluster().enabled() && following.isPrimary()
-                            ? new ReplicatedLog(
-                                    persistence.log(),
-                                    options(config, following).log(),
-                                    sequences(engine),
-                                    config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0)
-                            : null;
+                    persistence == null ? null : replicatedLog(config, following, persistence, engine);
             DataNode node = node(config, engine, persistence, replicatedLog, clock, random);
             if (persistence != null) {
                 settle(persistence, following, engine);
@@ -149,6 +143,19 @@ final class NodeStorage implements PersistentState, AutoCloseable {
             engine.close();
             throw failed;
         }
+    }
+
+    /** Null outside a cluster, and during a full sync. */
+    private static @Nullable ReplicatedLog replicatedLog(
+            SynapConfig config, ReplicaOfState following, NodePersistence persistence, StorageEngine engine) {
+        if (!config.cluster().enabled() || !following.isPrimary()) {
+            return null;
+        }
+        return new ReplicatedLog(
+                persistence.log(),
+                options(config, following).log(),
+                sequences(engine),
+                config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0);
     }
 
     /** A member skips no numbers at its start. One that bootstraps a cluster must, if its data can lack acknowledged writes. */

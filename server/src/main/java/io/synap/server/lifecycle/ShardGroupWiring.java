@@ -40,7 +40,7 @@ record ShardGroupWiring(
 
     /** Called before the RPC server handles its first request. */
     void connect(GroupRpcServer rpcServer) {
-        GroupRpcClient rpcClient = rpcServer.rpcs();
+        GroupRpcClient rpcClient = rpcServer.rpcClient();
         DataNode node = rpcClient.node();
         AuthConfig auth = config.auth();
         shareState(rpcClient);

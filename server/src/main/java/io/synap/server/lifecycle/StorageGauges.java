@@ -4,7 +4,7 @@ import io.synap.engine.StorageEngine;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.LogPosition;
-import io.synap.replication.log.SegmentNames;
+import io.synap.replication.segment.SegmentNames;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.KvGauges;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.config.LoadedConfig;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,11 +1,11 @@
 package io.synap.server.cluster.forwarding;
 
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LeaderTracker;
-import io.synap.server.core.node.LeaderTracker.Server;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.core.node.ShardGroupTopology;
 import io.synap.server.core.socket.TcpKeepAlive;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

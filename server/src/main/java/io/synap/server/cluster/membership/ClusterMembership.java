@@ -22,8 +22,8 @@ import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.cluster.sharding.GroupRpcServer;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LeaderTracker;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -384,7 +384,7 @@ public final class ClusterMembership implements AutoCloseable {
      */
     private void startFullSync(String member, boolean diverged) {
         try {
-            int port = dependencies.group().call(member).replicationPort();
+            int port = dependencies.group().fetchStatus(member).replicationPort();
             if (port == 0) {
                 throw new IOException("it accepts no replicas; replication.enabled and replication.port say why");
             }

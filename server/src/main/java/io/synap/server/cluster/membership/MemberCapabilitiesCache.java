@@ -39,7 +39,7 @@ final class MemberCapabilitiesCache {
 
     /** Requests the status of a member, and remembers its capabilities. */
     MemberStatus fetchStatus(String name) throws IOException {
-        MemberStatus response = group.call(name);
+        MemberStatus response = group.fetchStatus(name);
         known.put(name, response.capabilities());
         return response;
     }
@@ -57,7 +57,7 @@ final class MemberCapabilitiesCache {
             for (String name : names) {
                 requests.execute(() -> {
                     try {
-                        responses.put(name, group.call(name).capabilities());
+                        responses.put(name, group.fetchStatus(name).capabilities());
                     } catch (IOException unreachable) {
                         LOG.debug("{} does not answer", name, unreachable);
                     }

@@ -48,7 +48,7 @@ public final class MemberFullSync implements AutoCloseable {
     /** How often the member whose data is copied did not answer. Confined to the thread that copies, as the following. */
     private int misses;
 
-    private boolean isSpare;
+    private boolean hasLoggedStandby;
 
     /**
      * @param group as the configuration names it
@@ -131,11 +131,11 @@ public final class MemberFullSync implements AutoCloseable {
             LOG.debug("the leader does not answer", unreachable);
             return false;
         }
-        if (!isSpare && !status.leader().isEmpty()) {
+        if (!hasLoggedStandby && !status.leader().isEmpty()) {
             LOG.info(
                     "this server stands by as a spare, beside {} voters",
                     status.voters().size());
-            isSpare = true;
+            hasLoggedStandby = true;
         }
         return false;
     }
@@ -153,7 +153,7 @@ public final class MemberFullSync implements AutoCloseable {
                     continue;
                 }
                 SequenceVector own = source().sequences();
-                MemberStatus its = group.call(each.name());
+                MemberStatus its = group.fetchStatus(each.name());
                 String address = each.host() + ":" + its.replicationPort();
                 if (address.equals(stored.following().primary())) {
                     sourceToken.accept(its.requiresToken() ? its.token() : "");
@@ -183,7 +183,7 @@ public final class MemberFullSync implements AutoCloseable {
         for (ClusterMember other : group.others(self)) {
             try {
                 if (group.discover(other) == RaftGroupClient.BootstrapStage.EXISTS) {
-                    MemberStatus response = group.call(other.name());
+                    MemberStatus response = group.fetchStatus(other.name());
                     if (response.appliedIndex() != null) {
                         return response;
                     }

@@ -9,8 +9,8 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.SpareStatus;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.core.node.LeaderTracker;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -171,7 +171,7 @@ final class MemberStatusPoller implements AutoCloseable {
         long deadline = System.nanoTime() + STARTING_NANOS_MAX;
         while (true) {
             try {
-                return group.call(other.name()).time();
+                return group.fetchStatus(other.name()).time();
             } catch (IOException notYet) {
                 if (System.nanoTime() - deadline > 0 || closing.getCount() == 0) {
                     throw notYet;

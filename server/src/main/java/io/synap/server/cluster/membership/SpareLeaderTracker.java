@@ -11,7 +11,7 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.SpareStatus;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.replication.raft.ClusterMember;
-import io.synap.server.core.node.ShardGroupTopology;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;

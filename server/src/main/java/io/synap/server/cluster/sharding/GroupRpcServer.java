@@ -11,9 +11,9 @@ import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LeaderTracker.Server;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.core.node.ShardGroupTopology;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -106,7 +106,7 @@ public final class GroupRpcServer implements AutoCloseable {
     }
 
     /** For the features of the server. */
-    public GroupRpcClient rpcs() {
+    public GroupRpcClient rpcClient() {
         return rpcClient;
     }
 

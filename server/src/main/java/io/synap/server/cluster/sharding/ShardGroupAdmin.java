@@ -4,7 +4,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.ClusterMember;
-import io.synap.server.core.node.ShardGroupTopology;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.replica.ClientPorts;
-import io.synap.server.core.node.LeaderTracker.Server;
+import io.synap.server.core.topology.LeaderTracker.Server;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -10,7 +10,7 @@ import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.ShardGroupTopology;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;

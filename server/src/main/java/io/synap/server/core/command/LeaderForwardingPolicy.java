@@ -1,9 +1,9 @@
 package io.synap.server.core.command;
 
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LeaderTracker;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.core.topology.LeaderTracker;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -3,7 +3,7 @@ package io.synap.server.core.dispatch;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
 

@@ -34,7 +34,7 @@ public interface LiveSubscription {
         return false;
     }
 
-    /** @throws io.synap.server.core.node.ShardNotServedException if it only stands for a subscription in another group */
+    /** @throws io.synap.server.core.topology.ShardNotServedException if it only stands for a subscription in another group */
     default void ensureHere() {}
 
     /** Starts sending events, after the answer was written. Called again when the sink has space after it was full. */

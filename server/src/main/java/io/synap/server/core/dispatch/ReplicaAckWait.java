@@ -3,7 +3,7 @@ package io.synap.server.core.dispatch;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.node.ReplicaAckBarrier;
+import io.synap.server.core.durability.ReplicaAckBarrier;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.notification.WebhookSignature;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.socket.HttpClientFactory;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonObjectReader;

@@ -22,6 +22,8 @@ import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.time.NodeClock;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.data.notify.KeyspaceNotificationQueue;
 import io.synap.server.data.notify.KeyspaceNotificationRecorder;
 import java.lang.ref.Reference;

@@ -11,6 +11,7 @@ import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
+import io.synap.server.core.topology.ShardNotServedException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 

@@ -13,6 +13,8 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.time.NodeClock;
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.data.notify.KeyspaceEventType;
 import io.synap.server.data.notify.KeyspaceNotificationRecorder;
 import java.util.function.Consumer;

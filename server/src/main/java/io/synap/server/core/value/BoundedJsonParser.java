@@ -18,7 +18,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.JsonErrorMessages;
 import io.synap.protocol.text.NotTextException;
 import io.synap.protocol.text.TextEncoding;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;

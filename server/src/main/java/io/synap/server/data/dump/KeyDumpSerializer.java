@@ -17,7 +17,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.rdb.DumpPayloadWriter;
 import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.Permission;
 import io.synap.server.data.collection.RespCommandRequest;

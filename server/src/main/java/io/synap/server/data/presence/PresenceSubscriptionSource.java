@@ -9,8 +9,8 @@ import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.node.ShardMoveNotifier;
-import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.topology.ShardMoveNotifier;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 

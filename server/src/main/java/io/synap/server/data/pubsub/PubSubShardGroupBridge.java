@@ -3,7 +3,7 @@ package io.synap.server.data.pubsub;
 import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
 import io.synap.server.cluster.sharding.GroupRpcClient;
 import io.synap.server.cluster.sharding.GroupRpcCodec;
-import io.synap.server.core.node.ShardGroupTopology;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

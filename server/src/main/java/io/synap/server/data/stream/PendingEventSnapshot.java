@@ -1,6 +1,6 @@
 package io.synap.server.data.stream;
 
-import io.synap.engine.stream.DeliveryFailureHistory;
+import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.stream.GroupConsumer;
 import io.synap.engine.stream.PendingEntry;
 import io.synap.engine.stream.SharedConsumerGroup;

@@ -6,7 +6,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

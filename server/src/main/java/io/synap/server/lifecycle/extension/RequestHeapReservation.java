@@ -5,7 +5,7 @@ import io.synap.analysis.store.LogAnalysisCounters;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 
 /**
  * What one request uses of {@code logs.heap_bytes_max}. Requests share what patterns and jobs leave, and at most half of the budget,

@@ -4,7 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClosedException;

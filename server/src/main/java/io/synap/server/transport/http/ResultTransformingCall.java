@@ -7,7 +7,7 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.ReplyScheduler;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.vertx.core.Vertx;

@@ -2,9 +2,9 @@ package io.synap.server.transport.http;
 
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.hook.HookSession;
-import io.synap.server.core.node.LeaderTracker.Server;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.topology.LeaderTracker.Server;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.WebSocket;

@@ -13,7 +13,7 @@ import java.util.Objects;
 public final class SubscriptionPrechecks {
     private SubscriptionPrechecks() {}
 
-    /** @throws io.synap.server.core.node.ShardNotServedException so that the whole connection goes to the group that serves the path's shard */
+    /** @throws io.synap.server.core.topology.ShardNotServedException so that the whole connection goes to the group that serves the path's shard */
     public static void ensureServed(HttpServerExchange exchange, SubscriptionRoute path) {
         ShardAccessor access = exchange.dispatcher.commands().access();
         if (!access.groups().servesAll()) {

@@ -7,7 +7,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
-import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.topology.ShardNotServedException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package io.synap.server.transport.resp;
 
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.server.core.node.ConnectionBufferBudget;
-import io.synap.server.core.node.LeaderTracker;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
+import io.synap.server.core.topology.LeaderTracker;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

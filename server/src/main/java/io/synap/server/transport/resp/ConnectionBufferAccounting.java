@@ -3,9 +3,9 @@ package io.synap.server.transport.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
-import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.limit.ConnectionBufferBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.RequestHeapBudget;
 import org.jspecify.annotations.Nullable;
 
 /**

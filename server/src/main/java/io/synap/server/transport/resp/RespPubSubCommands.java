@@ -2,7 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.pubsub.ChannelPattern;
 import io.synap.server.data.pubsub.PubSubDispatcher;

@@ -2,7 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.RedisCommandBridge;
-import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.SharedEphemeralPorts;
 import io.synap.server.core.tls.ListenerTls;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.synap.server.core.command.AccessControl;
-import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.data.pubsub.PubSubService;
 import java.util.List;

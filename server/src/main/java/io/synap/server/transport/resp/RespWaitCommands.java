@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp;
 
+import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.ReplicaAckBarrier;
 import io.synap.server.core.node.ReplicationRole;
 
 /**

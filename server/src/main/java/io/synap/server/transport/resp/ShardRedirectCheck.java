@@ -7,8 +7,8 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.KeySpec;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.node.ShardGroupTopology;
-import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.topology.ShardNotServedException;
 import java.util.stream.IntStream;
 
 /**

@@ -2,7 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.limit.LimitHitCounter;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.sse;
 
-import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 
 /**
  * The limits of one stream of server-sent events.

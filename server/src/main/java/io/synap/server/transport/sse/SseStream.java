@@ -7,7 +7,7 @@ import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.hook.HookSession;
-import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.vertx.core.buffer.Buffer;

@@ -2,8 +2,8 @@ package io.synap.server.transport.sse;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.core.dispatch.CommandExecutor;
-import io.synap.server.core.node.ConnectionBufferBudget;
-import io.synap.server.core.node.LogSyncBarrier;
+import io.synap.server.core.durability.LogSyncBarrier;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.ArrayList;
 import java.util.Collections;

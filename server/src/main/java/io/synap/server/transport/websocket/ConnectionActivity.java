@@ -1,6 +1,6 @@
 package io.synap.server.transport.websocket;
 
-import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import java.util.concurrent.TimeUnit;
 
 /** The buffered bytes of one connection, and when it was last active. Confined to its event loop. */

@@ -6,7 +6,7 @@ import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.LeaderRouter;
-import io.synap.server.core.node.LeaderTracker.Server;
+import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.transport.websocket.ForwardingHeader.ReplyHeader;
 import io.vertx.core.Future;
 import io.vertx.core.http.UpgradeRejectedException;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.websocket;
 
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 
 /**
  * The heap memory of one message's commands. It is released when the last of them finishes. Confined to one event loop.

@@ -2,10 +2,10 @@ package io.synap.server.transport.websocket;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.LiveSubscription;
-import io.synap.server.core.node.LeaderTracker;
-import io.synap.server.core.node.LeaderTracker.Server;
-import io.synap.server.core.node.ShardGroupTopology;
-import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -6,7 +6,7 @@ import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriberSession;
 import io.synap.server.core.hook.HookSession;
-import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.security.PermissionDomain;

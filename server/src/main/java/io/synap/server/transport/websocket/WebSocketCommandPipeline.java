@@ -4,7 +4,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SessionId;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionEvent;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.ProtoFrameCodec;

@@ -15,7 +15,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.hook.FakeHookBackend.Reply;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.logs.LogServerFixture;
 import io.synap.server.process.RespClient;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.synap.server.core.limit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.core.node.RequestHeapBudget;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;

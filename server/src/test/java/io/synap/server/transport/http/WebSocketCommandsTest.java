@@ -13,7 +13,7 @@ import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.transport.websocket.WebSocketSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,7 @@ package io.synap.server.transport.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;

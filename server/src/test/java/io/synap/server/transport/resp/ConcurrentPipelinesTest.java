@@ -3,7 +3,7 @@ package io.synap.server.transport.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

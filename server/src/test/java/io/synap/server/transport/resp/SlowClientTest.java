@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.synap.server.transport.sse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.core.node.ConnectionBufferBudget;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import org.junit.jupiter.api.Test;
 
 /** Many slow clients together are bounded, and clients that read their events get more. */

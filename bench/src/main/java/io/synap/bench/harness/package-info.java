@@ -1,0 +1,5 @@
+/** What all benchmark rows share: the servers under test, the settings, the samples and their targets. */
+@NullMarked
+package io.synap.bench.harness;
+
+import org.jspecify.annotations.NullMarked;

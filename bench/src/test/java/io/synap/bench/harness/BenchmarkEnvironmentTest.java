@@ -1,0 +1,54 @@
+package io.synap.bench.harness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.bench.report.BenchmarkMetric;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.PerformanceTarget;
+import io.synap.bench.server.RedisLauncher;
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BenchmarkEnvironmentTest {
+    @Test
+    void everySecondRoundIsReversed(@TempDir Path folder) {
+        WorkloadSettings settings = new WorkloadSettings(2, true, 0, 0, Duration.ZERO, Duration.ZERO, 0);
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
+            BenchmarkEnvironment stage = new BenchmarkEnvironment(
+                    children, new RedisLauncher(children), List.of(), settings, new PrintWriter(new StringWriter()));
+            List<String> turns = new ArrayList<>();
+            for (int round = 0; round < 2; round++) {
+                stage.turns(round, List.of("a", "b", "c"), name -> name)
+                        .forEach(_ -> turns.add(stage.turn().orElseThrow()));
+            }
+
+            assertThat(turns).containsExactly("a", "b", "c", "c", "b", "a");
+            assertThat(stage.turn()).isEmpty();
+        }
+    }
+
+    @Test
+    void valkeyHasTheTargetsOfRedisUnderItsOwnIds() {
+        SampleCollector samples = new SampleCollector();
+        for (String server : List.of("synap", "redis", "valkey", "other")) {
+            samples.add(server, "p64.set.p64.cpu", 1);
+        }
+        List<BenchmarkMetric> figures =
+                samples.forEachPeer(List.of(samples.figure("p64.set.p64.cpu", "", "", MetricDirection.LOWER)));
+
+        assertThat(figures)
+                .extracting(BenchmarkMetric::id)
+                .containsExactly("p64.set.p64.cpu", "p64.set.p64.valkey.cpu", "p64.set.p64.other.cpu");
+        PerformanceTarget target = PerformanceTargets.of("p64.set.p64.cpu");
+        assertThat(figures)
+                .extracting(BenchmarkMetric::target)
+                .containsExactly(target, target, PerformanceTarget.none());
+    }
+}

@@ -1,0 +1,45 @@
+package io.synap.server.core.topology;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/** Fans a command out to all shard groups and merges the results. Implementations are thread-safe. */
+public interface ScatterGather {
+    /** For a server that is no member, but has the data of one. */
+    ScatterGather NONE = new ScatterGather() {
+        @Override
+        public <T> CompletionStage<T> start(Job<T> job) {
+            throw new SynapException(
+                    ErrorCode.NOT_SUPPORTED, "this server has only some shards of a cluster; ask one of its members");
+        }
+    };
+
+    /** Asks the groups, on a thread that can wait. */
+    @FunctionalInterface
+    interface Job<T> {
+        T run(Shards shards) throws IOException, InterruptedException;
+    }
+
+    /** Asks the leaders. */
+    @FunctionalInterface
+    interface Shards {
+        /**
+         * Returns their answers. Each of the shards is in exactly one of them, also while shards move.
+         *
+         * @param shards bit i is shard i
+         * @throws SynapException NO_LEADER if nobody answers for one of them in time
+         */
+        List<DataInputStream> ask(String kind, long shards, byte[] question) throws IOException, InterruptedException;
+    }
+
+    /**
+     * Starts a job. It does not wait.
+     *
+     * @throws SynapException OVERLOADED if too many run
+     */
+    <T> CompletionStage<T> start(Job<T> job);
+}

@@ -1,0 +1,221 @@
+package io.synap.server.core.topology;
+
+import io.synap.engine.StorageEngine;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The shard groups that form a cluster, and which shards each one serves. Thread-safe. A single server and a cluster
+ * that no group was added to are group 1, with all shards.
+ *
+ * <p>What this node knows of other groups can be a moment old. Only the state of a shard decides whether it is served here.
+ */
+public final class ShardGroupTopology {
+
+    /** The group that a cluster begins with. It cannot be removed. */
+    public static final int FIRST = 1;
+
+    /** Stands for the group of this node, whose number changes when it is added to a cluster. */
+    public static final int OWN = 0;
+
+    private final StorageEngine engine;
+    private final ShardMoveNotifier watches = new ShardMoveNotifier();
+    private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
+    private final List<Consumer<Server>> listeners = new CopyOnWriteArrayList<>();
+
+    /** The placements that other groups reported. */
+    private final AtomicReferenceArray<@Nullable ShardPlacement> reportedPlacements =
+            new AtomicReferenceArray<>(HashSlots.SHARDS);
+
+    /** When the placement of each shard has last changed here. */
+    private final AtomicLongArray placedNanos = new AtomicLongArray(HashSlots.SHARDS);
+
+    /** The shards that are not served here; bit i is shard i. */
+    private final AtomicLong remoteShards = new AtomicLong();
+
+    private volatile String list = "";
+    private volatile int self = FIRST;
+    private volatile List<Integer> others = List.of();
+
+    private volatile ScatterGather scatterGather = ScatterGather.NONE;
+
+    public ShardGroupTopology(StorageEngine engine) {
+        this.engine = engine;
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            onPlacementChange(shard);
+        }
+    }
+
+    /** Executes commands on all shards, unless this node {@link #servesAll}. */
+    public ScatterGather scatterGather() {
+        return scatterGather;
+    }
+
+    public void scatterGather(ScatterGather ofCluster) {
+        scatterGather = ofCluster;
+    }
+
+    /** The number of this node's group. */
+    public int self() {
+        return self;
+    }
+
+    /** The numbers of the other groups, ascending. */
+    public List<Integer> others() {
+        return others;
+    }
+
+    /** The record that lists the groups; empty if there is none. It is kept here because its shard can be locked for long. */
+    public String list() {
+        return list;
+    }
+
+    /** Sets which groups there are. */
+    public void setGroups(int own, List<Integer> further, String record) {
+        list = record;
+        self = own;
+        others = List.copyOf(further);
+        leaders.keySet().retainAll(further);
+    }
+
+    /** The leader of another group; null if it is not known. */
+    public @Nullable Server leader(int group) {
+        return leaders.get(group);
+    }
+
+    /** Sets the leader of another group; null if it does not answer. */
+    public void leader(int group, @Nullable Server leader) {
+        if (leader == null) {
+            leaders.remove(group);
+        } else if (!leader.equals(leaders.put(group, leader))) {
+            listeners.forEach(each -> each.accept(leader));
+        }
+    }
+
+    /** Adds a listener that is called when another group has another leader. It must not wait. */
+    public void onLeader(Consumer<Server> listener) {
+        listeners.add(listener);
+    }
+
+    /** Another group has said that it serves a shard after so many moves. */
+    public void serves(int group, int shard, long moves) {
+        ShardPlacement said = new ShardPlacement(State.AWAY, group, moves);
+        reportedPlacements.accumulateAndGet(
+                shard, said, (known, next) -> known != null && known.moves() > moves ? known : next);
+    }
+
+    /** The group that serves a shard. A shard that leaves belongs to this one until the other one has it. */
+    public int owner(int shard) {
+        ShardPlacement own = engine.shard(shard).placement();
+        if (own.state() == State.SERVED || own.state() == State.LEAVING) {
+            return self;
+        }
+        ShardPlacement said = reportedPlacements.get(shard);
+        return said != null && said.moves() >= own.moves() ? said.group() : own.group();
+    }
+
+    /** As {@link #owner}, but 0 while no group takes requests for the shard from this one. */
+    public int server(int shard) {
+        int owner = owner(shard);
+        return owner == self && !engine.shard(shard).isServed() ? 0 : owner;
+    }
+
+    /** The shards of a group; bit i is shard i. */
+    public long shardsOf(int group) {
+        long shards = 0;
+        for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            shards |= owner(shard) == group ? 1L << shard : 0;
+        }
+        return shards;
+    }
+
+    public void onPlacementChange(int shard) {
+        placedNanos.set(shard, System.nanoTime());
+        boolean isServed = engine.shard(shard).isServed();
+        remoteShards.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
+        if (!isServed) {
+            watches.left(shard);
+        }
+    }
+
+    public ShardMoveNotifier watches() {
+        return watches;
+    }
+
+    /** The shards that this node serves; bit i is shard i. */
+    public long served() {
+        return ~remoteShards.get();
+    }
+
+    boolean isAnyLeaving() {
+        for (long rest = remoteShards.get(); rest != 0; rest &= rest - 1) {
+            if (engine.shard(Long.numberOfTrailingZeros(rest)).placement().state() == State.LEAVING) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether this node serves all shards. */
+    public boolean servesAll() {
+        return remoteShards.get() == 0;
+    }
+
+    /** Whether a shard leaves, and requests for it should still wait until the other group serves it. */
+    public boolean isAwaited(int shard) {
+        return engine.shard(shard).placement().state() == State.LEAVING
+                && System.nanoTime() - placedNanos.get(shard)
+                        < TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    }
+
+    /**
+     * Why a command on a set of shards is not executed here; null if they are all served here. Bit i is shard i.
+     *
+     * @param slot what a client of the Redis protocol is told, if it is in one of these shards
+     */
+    @Nullable
+    public SynapException refusal(long shards, int slot) {
+        int away = -1;
+        int owner = 0;
+        boolean apart = false;
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            int shard = Long.numberOfTrailingZeros(rest);
+            State state = engine.shard(shard).placement().state();
+            if (state == State.LEAVING) {
+                return ShardNotServedException.moving(shard);
+            }
+            int its = state == State.SERVED ? self : owner(shard);
+            apart |= owner != 0 && its != owner;
+            owner = its;
+            away = state == State.SERVED || (away >= 0 && away == HashSlots.shardOfSlot(slot)) ? away : shard;
+        }
+        if (away < 0) {
+            return null;
+        }
+        return apart ? new SynapException(ErrorCode.CROSS_SLOT) : moved(away, owner, slot);
+    }
+
+    private SynapException moved(int shard, int owner, int slot) {
+        Server leader = leaders.get(owner);
+        if (leader == null) {
+            return new ShardNotServedException(
+                    shard, ErrorCode.NO_LEADER, "group " + owner + " of the cluster has no leader; retry later");
+        }
+        int shown = HashSlots.shardOfSlot(slot) == shard ? slot : HashSlots.firstSlot(shard);
+        return new ShardNotServedException(shard, ErrorCode.MOVED, shown + " " + RedisAddress.of(leader));
+    }
+}

@@ -1,0 +1,39 @@
+package io.synap.server.core.topology;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.stream.Stream;
+
+/**
+ * A command needs a shard that another shard group serves, or that is migrating there. Its text is for the Redis
+ * protocol.
+ */
+public final class ShardNotServedException extends SynapException {
+
+    private final int shard;
+
+    ShardNotServedException(int shard, ErrorCode code, String message) {
+        super(code, message);
+        this.shard = shard;
+    }
+
+    public int shard() {
+        return shard;
+    }
+
+    /** A MOVED with the slot of the first of these names in its shard. Cluster clients update only the slot that a MOVED names. */
+    public ShardNotServedException withSlotOf(Stream<byte[]> names) {
+        String text = String.valueOf(getMessage());
+        return names.map(HashSlots::slotOf)
+                .filter(slot -> code() == ErrorCode.MOVED && HashSlots.shardOfSlot(slot) == shard)
+                .findFirst()
+                .map(slot -> new ShardNotServedException(shard, code(), slot + text.substring(text.indexOf(' '))))
+                .orElse(this);
+    }
+
+    /** For a shard that is on its way, or that has left since something has started to use it. */
+    public static ShardNotServedException moving(int shard) {
+        return new ShardNotServedException(shard, ErrorCode.SHARD_MOVING, ErrorCode.SHARD_MOVING.message());
+    }
+}

@@ -1,0 +1,5 @@
+/** What a node knows about its cluster: the leader, the shard groups, and which group serves a shard. */
+@NullMarked
+package io.synap.server.core.topology;
+
+import org.jspecify.annotations.NullMarked;
