@@ -112,6 +112,13 @@ final class RaftSimulation implements AutoCloseable {
             member.start();
         }
         member.step();
+        runRandomEvent(member, other);
+        if (member.isUp()) {
+            answer(member);
+        }
+    }
+
+    private void runRandomEvent(SimulatedMember member, SimulatedMember other) throws IOException {
         switch (random.nextInt(calm ? 9 : 14)) {
             case 0, 1 -> {
                 if (member.leads && other != member && other.isUp() && member != cutOff && other != cutOff) {
@@ -150,9 +157,6 @@ final class RaftSimulation implements AutoCloseable {
                     member.stop(random.nextInt(3));
                 }
             }
-        }
-        if (member.isUp()) {
-            answer(member);
         }
     }
 
