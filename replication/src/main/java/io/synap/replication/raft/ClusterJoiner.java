@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.raft.MemberStateMachine.State;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,19 +30,6 @@ final class ClusterJoiner implements AutoCloseable {
     /** @param bootstrap is used instead of {@code join} if the cluster is new */
     record GroupActions(GroupAction bootstrap, GroupAction join) {}
 
-    /** How far the folder of this server has come. */
-    enum JoinState {
-        EMPTY,
-        /** It has completed a full sync from another member. */
-        SYNCED,
-        /** It also accepts the entries of the leader; the server was stopped while it joined. */
-        CATCHING_UP;
-
-        static JoinState of(boolean entered, boolean copied) {
-            return entered ? CATCHING_UP : copied ? SYNCED : EMPTY;
-        }
-    }
-
     private static final long POLL_MILLIS = 200;
     private static final long RETRY_MILLIS = 3_000;
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -49,7 +37,7 @@ final class ClusterJoiner implements AutoCloseable {
 
     private final RaftGroupClient group;
     private final ClusterMember self;
-    private final boolean synced;
+    private final MemberStateMachine membership;
     private final MemberCapabilities capabilities;
     private final RoleListener roleListener;
     private final VoterPromotion promotion;
@@ -58,8 +46,6 @@ final class ClusterJoiner implements AutoCloseable {
     private final long begin = System.nanoTime();
     private final CountDownLatch closing = new CountDownLatch(1);
     private long pauseMillis = POLL_MILLIS;
-    /** Whether this server accepts the entries of the leader. */
-    private boolean catchingUp;
 
     /** Since when a member with the name of this server answers; 0 if none does. */
     private long nameConflictNanos;
@@ -69,7 +55,7 @@ final class ClusterJoiner implements AutoCloseable {
     ClusterJoiner(
             RaftGroupClient group,
             ClusterMember self,
-            JoinState from,
+            MemberStateMachine membership,
             MemberCapabilities capabilities,
             VoterPromotion promotion,
             RoleListener roleListener,
@@ -77,8 +63,7 @@ final class ClusterJoiner implements AutoCloseable {
             GroupActions actions) {
         this.group = group;
         this.self = self;
-        this.synced = from != JoinState.EMPTY;
-        this.catchingUp = from == JoinState.CATCHING_UP;
+        this.membership = membership;
         this.capabilities = capabilities;
         this.promotion = promotion;
         this.roleListener = roleListener;
@@ -129,8 +114,7 @@ final class ClusterJoiner implements AutoCloseable {
                 done = poll();
             }
             if (done) {
-                promotion.markPromoted();
-                monitor.promoted();
+                membership.promote();
             }
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
@@ -165,7 +149,7 @@ final class ClusterJoiner implements AutoCloseable {
         if (!unreachable.isEmpty() && System.nanoTime() - begin > GRACE_NANOS) {
             warn("this server waits for members that do not answer: " + unreachable);
         }
-        if (synced || !unreachable.isEmpty()) {
+        if (membership.state() != State.EMPTY || !unreachable.isEmpty()) {
             return false;
         }
         if (!bootstrapping && first) {
@@ -201,7 +185,7 @@ final class ClusterJoiner implements AutoCloseable {
             return false;
         }
         ClusterStatus.MemberProgress listed = status.member(self.name()).orElse(null);
-        if (listed != null && catchingUp && listed.member().equals(self)) {
+        if (listed != null && membership.hasRaftGroup() && listed.member().equals(self)) {
             if (!monitor.isVoter()) {
                 return false;
             }
@@ -224,12 +208,13 @@ final class ClusterJoiner implements AutoCloseable {
         try {
             if (listed != null) {
                 LOG.info("this server has lost its data, so it does not vote before a full sync");
-                promotion.markReturning();
+                membership.markReturning();
                 group.changeMembers(status.without(self.name()), status);
                 return false;
             }
-            Optional<VoterPromotion.Vacancy> vacancy =
-                    synced ? promotion.vacancy(group, self.name(), status) : Optional.empty();
+            Optional<VoterPromotion.Vacancy> vacancy = membership.state() == State.EMPTY
+                    ? Optional.empty()
+                    : promotion.vacancy(group, self.name(), status);
             if (vacancy.isPresent()) {
                 requestPromotion(vacancy.get(), status);
             } else {
@@ -249,10 +234,8 @@ final class ClusterJoiner implements AutoCloseable {
      * of the status. So of two servers that want one vacancy, the second is refused.
      */
     private void requestPromotion(VoterPromotion.Vacancy vacancy, ClusterStatus status) throws IOException {
-        if (!catchingUp) {
-            promotion.markJoining();
-            actions.join().apply(group.withMembers(List.of()));
-            catchingUp = true;
+        if (!membership.hasRaftGroup()) {
+            membership.startCatchUp(() -> actions.join().apply(group.withMembers(List.of())));
         }
         if (!vacancy.replaced().isEmpty()) {
             LOG.warn("{} has not answered the leader for too long, so this server replaces it", vacancy.replaced());

@@ -185,7 +185,7 @@ public final class ClusterRecovery implements Closeable {
                             files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime)
                     .sync();
         }
-        new VoterPromotion(files, directory, false, 0).markPromoted();
+        MemberStateMachine.deleteMarkers(files, directory);
         files.delete(directory.resolve(RecoveryFence.RECOVERING));
         files.syncDirectory(directory);
     }

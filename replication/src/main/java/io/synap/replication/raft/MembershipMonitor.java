@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.raft.MemberStateMachine.State;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,15 +31,11 @@ final class MembershipMonitor implements Closeable {
     private final String self;
     private final VoterPromotion promotion;
     private final RoleListener roleListener;
-    private final MembershipRpcHandler rpcHandler;
+    private final MemberStateMachine membership;
     private final MatchIndexes matchIndexes = new MatchIndexes();
     private final SpareRegistry spares = new SpareRegistry();
     private final CountDownLatch closing = new CountDownLatch(1);
-    /**
-     * Whether this server has become a voter; until then, the match indexes can be about an earlier folder with its
-     * name.
-     */
-    private volatile boolean promoted;
+
     /** The last that were logged. Confined to the thread that checks. */
     private List<String> foreignMembers = List.of();
     /** What the last check has found. Confined to the thread that checks. */
@@ -49,13 +46,14 @@ final class MembershipMonitor implements Closeable {
             RaftServer server,
             VoterPromotion promotion,
             RoleListener roleListener,
-            MembershipRpcHandler rpcHandler) {
+            MembershipRpcHandler rpcHandler,
+            MemberStateMachine membership) {
         this.group = group;
         this.server = server;
         this.self = ClusterMember.name(server.getId());
         this.promotion = promotion;
         this.roleListener = roleListener;
-        this.rpcHandler = rpcHandler;
+        this.membership = membership;
         rpcHandler.setHandler(this::handleRpc);
     }
 
@@ -87,11 +85,6 @@ final class MembershipMonitor implements Closeable {
     /** @param belongs whether the folder belongs to a cluster already */
     void start(boolean belongs) {
         Thread.ofVirtual().name("synap-cluster-check").start(() -> check(belongs));
-    }
-
-    /** This server is a voter from here on. */
-    void promoted() {
-        promoted = true;
     }
 
     /** Whether this server has applied the entry that makes it a voter for good. */
@@ -158,7 +151,7 @@ final class MembershipMonitor implements Closeable {
         long confirmed = matchIndexes.matchIndex(self);
         long last = Math.max(
                 division.getRaftLog().getNextIndex() - 1, division.getInfo().getLastAppliedIndex());
-        if (promoted && confirmed > last) {
+        if (membership.wasPromoted() && confirmed > last) {
             roleListener.onFailure(new MemberDirectoryRepair.RolledBackException(last, confirmed));
         }
     }
@@ -177,7 +170,7 @@ final class MembershipMonitor implements Closeable {
             for (int i = 0; !closing.await(CHECK_SECONDS, TimeUnit.SECONDS); i++) {
                 if (belongs && i < CLUSTER_ID_CHECKS) {
                     checkClusterIds();
-                } else if (promoted
+                } else if (membership.wasPromoted()
                         && division()
                                 .filter(MembershipMonitor::hasUnreachableMember)
                                 .isPresent()) {
@@ -217,15 +210,17 @@ final class MembershipMonitor implements Closeable {
                 .isPresent();
         boolean leaderless =
                 current.filter(each -> each.getInfo().getLeaderId() == null).isPresent();
-        if (promoted && (stopped || leaderless || rpcHandler.isRemoved()) && becomeSpareIfReplaced()) {
+        if (membership.wasPromoted()
+                && (stopped || leaderless || membership.state() == State.REMOVED)
+                && becomeSpareIfReplaced()) {
             return;
         }
-        if (!promoted && rpcHandler.isRemoved()) {
+        if (membership.state() == State.REJECTED) {
             // Ratis closes a joining server that loses the leader before it was added.
             statusWithLeader().ifPresent(this::fullSyncFromLeader);
             return;
         }
-        if (rpcHandler.isRemoved()) {
+        if (membership.state() == State.REMOVED) {
             throw new RaftStateMachine.RemovedException();
         }
         // Ratis reports a removal only after it has closed, so the first check can come in between.

@@ -14,21 +14,17 @@ final class MembershipRpcHandler implements RoleListener {
     private static final ByteBuffer PREFIX_BYTES = StandardCharsets.UTF_8.encode(PREFIX);
 
     private final RoleListener roleListener;
+    private final MemberStateMachine membership;
     private volatile UnaryOperator<String> handler = request -> "";
-    private volatile boolean removed;
 
-    MembershipRpcHandler(RoleListener roleListener) {
+    MembershipRpcHandler(RoleListener roleListener, MemberStateMachine membership) {
+        this.membership = membership;
         this.roleListener = roleListener;
     }
 
     /** Sets the handler of requests with {@link #PREFIX}. It must not block. */
     void setHandler(UnaryOperator<String> current) {
         handler = current;
-    }
-
-    /** Whether the leader has said that this server is no member. That is no failure if a spare has replaced it. */
-    boolean isRemoved() {
-        return removed;
     }
 
     @Override
@@ -44,7 +40,8 @@ final class MembershipRpcHandler implements RoleListener {
     @Override
     public void onFailure(Throwable reason) {
         if (reason instanceof RaftStateMachine.RemovedException) {
-            removed = true;
+            // No failure if a spare has replaced this server; the monitor decides.
+            membership.onRemoved();
         } else {
             roleListener.onFailure(reason);
         }

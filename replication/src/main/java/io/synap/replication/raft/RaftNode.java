@@ -4,6 +4,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.raft.MemberStateMachine.State;
 import io.synap.replication.replica.ReplicationStorage;
 import java.io.Closeable;
 import java.io.IOException;
@@ -120,10 +121,11 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         AppliedIndex appliedIndex = appliedIndexOf(data, id, keepsData, group, name);
         // The others get the data before the first entry by a full sync, and join then.
         boolean alone = AppliedIndex.BOOTSTRAP.equals(appliedIndex);
-        boolean catchingUp = id != null && promotion.isJoining();
+        MemberStateMachine membership = new MemberStateMachine(data.files(), directory, id != null, appliedIndex);
+        State initial = membership.state();
         ClusterMember self = group.member(name);
         ensurePortFree(host, self.port());
-        MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener);
+        MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, membership);
         RaftStateMachine stateMachine =
                 new RaftStateMachine(group, log, data.files(), directory, replayer, rpcHandler, memberStatus);
         RaftServer.Builder builder = builder(
@@ -137,17 +139,19 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
         if (id != null || alone) {
             // The list of the configuration would let a server vote that has not been added yet.
-            builder.setGroup(group.withMembers(catchingUp ? List.of() : alone ? List.of(self) : group.initialVoters()));
+            builder.setGroup(group.withMembers(
+                    initial == State.CATCHING_UP ? List.of() : alone ? List.of(self) : group.initialVoters()));
         }
         RaftServer server = builder.build();
-        MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, rpcHandler);
+        MembershipMonitor monitor =
+                new MembershipMonitor(group, server, promotion, roleListener, rpcHandler, membership);
         RaftNode started = new RaftNode(log, group, stateMachine, server, monitor);
         try {
             if (id != null) {
                 monitor.ensureNotRolledBack(last);
             }
             server.start();
-            if (id != null && !catchingUp) {
+            if (id != null && initial == State.RECOVERING) {
                 started.loadConfiguration(id, self, roleListener);
             }
         } catch (IOException | RuntimeException failed) {
@@ -155,16 +159,10 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             throw failed;
         }
         monitor.start(id != null || alone);
-        if (catchingUp || (id == null && !alone)) {
-            started.join(
-                    self,
-                    ClusterJoiner.JoinState.of(catchingUp, appliedIndex != null),
-                    memberStatus.apply(null),
-                    promotion,
-                    roleListener,
-                    data);
+        if (initial == State.RECOVERING) {
+            membership.resume();
         } else {
-            monitor.promoted();
+            started.join(self, membership, memberStatus.apply(null), promotion, roleListener, data);
         }
         return started;
     }
@@ -202,14 +200,15 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
 
     private void join(
             ClusterMember self,
-            ClusterJoiner.JoinState from,
+            MemberStateMachine membership,
             MemberStatus own,
             VoterPromotion promotion,
             RoleListener roleListener,
             ReplicationStorage data) {
         ClusterJoiner.GroupActions entries =
                 new ClusterJoiner.GroupActions(initialGroup -> bootstrap(initialGroup, data), this::addGroup);
-        joiner = new ClusterJoiner(group, self, from, own.capabilities(), promotion, roleListener, monitor, entries);
+        joiner = new ClusterJoiner(
+                group, self, membership, own.capabilities(), promotion, roleListener, monitor, entries);
         joiner.start();
     }
 

@@ -1,6 +1,5 @@
 package io.synap.replication.raft;
 
-import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,7 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether a non-voting server becomes a voter or stays a spare. Marker files record its progress. Thread-safe.
+ * Decides whether a non-voting server becomes a voter or stays a spare. Thread-safe.
  *
  * @param spare whether it leaves a vacancy to others
  * @param replaceSeconds after how long it replaces an unreachable voter; 0 for never
@@ -36,11 +35,6 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
     /** A new leader begins as if all members had been silent for two seconds. */
     private static final int REPLACE_SECONDS_MIN = 5;
 
-    /** Exists from before the directory accepts entries until it has the one that makes it a voter. */
-    private static final String JOINING = "JOINING";
-    /** Exists while a voter that has lost its data rejoins. */
-    private static final String RETURNING = "RETURNING";
-
     /**
      * The vacancy that this server can fill now.
      *
@@ -62,7 +56,8 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
                 .count();
         if (voters.size() < VOTERS_MAX
                 && (voters.size() == 1 || 2 * reachable > voters.size() + 1)
-                && (hasMarker(RETURNING) || (!spare && (voters.size() % 2 == 0 || !replacement.wasReplaced())))) {
+                && (MemberStateMachine.isReturning(files, directory)
+                        || (!spare && (voters.size() % 2 == 0 || !replacement.wasReplaced())))) {
             return Optional.of(new Vacancy(voters, ""));
         }
         if (replaceSeconds == 0 || 2 * reachable <= voters.size()) {
@@ -74,32 +69,5 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
                 .max(Comparator.comparingLong(ClusterStatus.MemberProgress::silentMillis))
                 .map(each -> each.member().name())
                 .map(lost -> new Vacancy(status.without(lost), lost));
-    }
-
-    boolean isJoining() throws IOException {
-        return hasMarker(JOINING);
-    }
-
-    void markJoining() throws IOException {
-        ChecksummedTextFile.write(files, directory, JOINING, "synap-joining 1\n");
-    }
-
-    /** This server leaves the voters, and is promoted again even if it is a spare. */
-    void markReturning() throws IOException {
-        ChecksummedTextFile.write(files, directory, RETURNING, "synap-returning 1\n");
-    }
-
-    /** This server votes. */
-    void markPromoted() throws IOException {
-        for (String name : List.of(RETURNING, JOINING)) {
-            if (hasMarker(name)) {
-                files.delete(directory.resolve(name));
-            }
-        }
-        files.syncDirectory(directory);
-    }
-
-    private boolean hasMarker(String name) throws IOException {
-        return files.exists(directory.resolve(name));
     }
 }

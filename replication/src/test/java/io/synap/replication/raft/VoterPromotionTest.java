@@ -18,7 +18,7 @@ final class VoterPromotionTest {
     @TempDir
     Path folder;
 
-    private VoterPromotion seat(boolean spare, int replaceSeconds) {
+    private VoterPromotion promotion(boolean spare, int replaceSeconds) {
         return new VoterPromotion(new DiskFileStore(), folder, spare, replaceSeconds);
     }
 
@@ -41,45 +41,46 @@ final class VoterPromotionTest {
 
     @Test
     void atMostFiveVote() throws IOException {
-        assertThat(lost(seat(false, 0), voters(0, 0, 0, 0))).contains("");
-        assertThat(lost(seat(false, 0), voters(0, 0, 0, 0, 0))).isEmpty();
+        assertThat(lost(promotion(false, 0), voters(0, 0, 0, 0))).contains("");
+        assertThat(lost(promotion(false, 0), voters(0, 0, 0, 0, 0))).isEmpty();
     }
 
     @Test
     void aSpareFillsNoVacancyButItsOwn() throws IOException {
-        VoterPromotion promotion = seat(true, TEN_MINUTES);
+        VoterPromotion promotion = promotion(true, TEN_MINUTES);
         assertThat(lost(promotion, voters(0, 0))).isEmpty();
-        promotion.markReturning();
+        MemberStateMachine membership = new MemberStateMachine(promotion.files(), folder, false, null);
+        membership.markReturning();
         assertThat(lost(promotion, voters(0, 0))).contains("");
-        promotion.markPromoted();
+        membership.promote();
         assertThat(lost(promotion, voters(0, 0))).isEmpty();
     }
 
     @Test
     void aReplacedVoterDoesNotMakeTheNumberEven() throws IOException {
-        assertThat(seat(false, 0).vacancy(voters(0, 0, 0), () -> true)).isEmpty();
-        assertThat(seat(false, 0).vacancy(voters(0, 0), () -> true)).isPresent();
+        assertThat(promotion(false, 0).vacancy(voters(0, 0, 0), () -> true)).isEmpty();
+        assertThat(promotion(false, 0).vacancy(voters(0, 0), () -> true)).isPresent();
     }
 
     @Test
     void theVoterThatIsSilentForLongestIsReplacedAfterTheTime() throws IOException {
-        assertThat(lost(seat(true, TEN_MINUTES), voters(0, 0, 599))).isEmpty();
-        assertThat(lost(seat(true, 1), voters(0, 0, 3))).isEmpty();
-        assertThat(lost(seat(true, 0), voters(0, 0, 9_999))).isEmpty();
+        assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 0, 599))).isEmpty();
+        assertThat(lost(promotion(true, 1), voters(0, 0, 3))).isEmpty();
+        assertThat(lost(promotion(true, 0), voters(0, 0, 9_999))).isEmpty();
         ClusterStatus status = voters(0, 600, 0, 700, 0);
-        assertThat(seat(false, TEN_MINUTES).vacancy(status, () -> false))
+        assertThat(promotion(false, TEN_MINUTES).vacancy(status, () -> false))
                 .contains(new VoterPromotion.Vacancy(status.without("n3"), "n3"));
     }
 
     @Test
     void noVoterIsAddedWhileTheQuorumWouldNeedIt() throws IOException {
-        assertThat(lost(seat(false, 0), voters(0, 0, 30))).isEmpty();
-        assertThat(lost(seat(false, 0), voters(0))).contains("");
+        assertThat(lost(promotion(false, 0), voters(0, 0, 30))).isEmpty();
+        assertThat(lost(promotion(false, 0), voters(0))).contains("");
     }
 
     @Test
     void nobodyIsReplacedUnlessTheOthersAreAMajority() throws IOException {
-        assertThat(lost(seat(true, TEN_MINUTES), voters(0, 3, 600))).isEmpty();
-        assertThat(lost(seat(true, TEN_MINUTES), voters(0, 0, 3, 600))).isEmpty();
+        assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 3, 600))).isEmpty();
+        assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 0, 3, 600))).isEmpty();
     }
 }

@@ -1,0 +1,162 @@
+package io.synap.replication.raft;
+
+import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.files.FileStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The membership state of this server, and the marker files that carry it over a restart. Thread-safe: one thread joins, and any can
+ * report a removal. Whether a voter leads or follows is the state of Ratis.
+ *
+ * <p>The data directory decides the initial state; the first line that matches applies:
+ *
+ * <pre>
+ * CATCHING_UP  a Raft log and the file JOINING
+ * RECOVERING   a Raft log, or the data that the cluster is bootstrapped with
+ * SYNCED       an applied index
+ * EMPTY        none of these
+ * </pre>
+ *
+ * <p>These are all transitions:
+ *
+ * <pre>
+ * EMPTY        to VOTER        promote       it has bootstrapped the cluster with the other initial voters
+ * SYNCED       to CATCHING_UP  startCatchUp  there is a vacancy; writes JOINING
+ * CATCHING_UP  to VOTER        promote       it has applied the configuration that lists it; deletes the markers
+ * RECOVERING   to VOTER        resume        its log was not rolled back, and Ratis has started
+ * VOTER        to REMOVED      onRemoved     the leader's configuration does not list it
+ * any initial state
+ *              to REJECTED     onRemoved     the same, before it was a voter
+ * REJECTED     to REMOVED      promote, resume: the removal has overtaken that step
+ * </pre>
+ *
+ * <p>A full sync runs without a Raft node, and so without this object: the server restarts as a replica, stays a spare while there is no
+ * vacancy, and restarts again. It continues as SYNCED, or with its Raft log if the cluster still lists it. That is the way of EMPTY
+ * into an existing cluster, of SYNCED without a vacancy, of a member that lags or has diverged, of REJECTED, and of REMOVED if a spare
+ * has replaced it. Otherwise REMOVED stops the server.
+ */
+final class MemberStateMachine {
+    enum State {
+        /** It may have lost acknowledged entries, so it votes only in a cluster that is being bootstrapped. */
+        EMPTY,
+        /** It has completed a full sync from another member. */
+        SYNCED,
+        /** It accepts the entries of the leader, and does not vote. */
+        CATCHING_UP,
+        /** A voter whose Raft node is starting. */
+        RECOVERING,
+        VOTER,
+        /** Ratis has closed it before it was a voter. */
+        REJECTED,
+        /** A former voter. */
+        REMOVED
+    }
+
+    /** Adds the Raft group to the local Ratis server. */
+    @FunctionalInterface
+    interface GroupJoin {
+        void run() throws IOException;
+    }
+
+    /** Exists from before the directory accepts entries until it has the one that makes it a voter. */
+    private static final String JOINING = "JOINING";
+    /** Exists while a voter that has lost its data rejoins. */
+    private static final String RETURNING = "RETURNING";
+
+    private final FileStore files;
+    private final Path directory;
+    private final AtomicReference<State> state;
+
+    MemberStateMachine(FileStore files, Path directory, boolean hasRaftLog, @Nullable AppliedIndex appliedIndex)
+            throws IOException {
+        this.files = files;
+        this.directory = directory;
+        State initial;
+        if (hasRaftLog && files.exists(directory.resolve(JOINING))) {
+            initial = State.CATCHING_UP;
+        } else if (hasRaftLog || AppliedIndex.BOOTSTRAP.equals(appliedIndex)) {
+            initial = State.RECOVERING;
+        } else {
+            initial = appliedIndex == null ? State.EMPTY : State.SYNCED;
+        }
+        this.state = new AtomicReference<>(initial);
+    }
+
+    State state() {
+        return state.get();
+    }
+
+    /** Whether this server has added the Raft group, so that the leader can send it entries. */
+    boolean hasRaftGroup() {
+        return !isIn(State.EMPTY, State.SYNCED);
+    }
+
+    /** Until then, the match indexes can be about an earlier directory with the name of this server. */
+    boolean wasPromoted() {
+        return isIn(State.VOTER, State.REMOVED);
+    }
+
+    /** If {@code join} fails, the state stays, and the call can be repeated. */
+    void startCatchUp(GroupJoin join) throws IOException {
+        require(State.SYNCED, State.REJECTED);
+        ChecksummedTextFile.write(files, directory, JOINING, "synap-joining 1\n");
+        join.run();
+        state.compareAndSet(State.SYNCED, State.CATCHING_UP);
+    }
+
+    void promote() throws IOException {
+        require(State.EMPTY, State.CATCHING_UP, State.REJECTED);
+        deleteMarkers(files, directory);
+        becomeVoter();
+    }
+
+    void resume() {
+        require(State.RECOVERING, State.REJECTED);
+        becomeVoter();
+    }
+
+    void onRemoved() {
+        state.updateAndGet(from -> switch (from) {
+            case EMPTY, SYNCED, CATCHING_UP, RECOVERING, REJECTED -> State.REJECTED;
+            case VOTER, REMOVED -> State.REMOVED;
+        });
+    }
+
+    /** This server leaves the voters for a full sync, and is promoted again even if it is a spare. The state stays. */
+    void markReturning() throws IOException {
+        ChecksummedTextFile.write(files, directory, RETURNING, "synap-returning 1\n");
+    }
+
+    static boolean isReturning(FileStore files, Path directory) throws IOException {
+        return files.exists(directory.resolve(RETURNING));
+    }
+
+    /** Makes a directory that of a voter. */
+    static void deleteMarkers(FileStore files, Path directory) throws IOException {
+        for (String name : List.of(RETURNING, JOINING)) {
+            if (files.exists(directory.resolve(name))) {
+                files.delete(directory.resolve(name));
+            }
+        }
+        files.syncDirectory(directory);
+    }
+
+    private void becomeVoter() {
+        state.updateAndGet(from -> from == State.REJECTED ? State.REMOVED : State.VOTER);
+    }
+
+    private boolean isIn(State... states) {
+        return List.of(states).contains(state());
+    }
+
+    private void require(State... legal) {
+        if (!isIn(legal)) {
+            throw new IllegalStateException(
+                    "this member is " + state() + ", and the transition needs one of " + List.of(legal));
+        }
+    }
+}
