@@ -96,7 +96,7 @@ final class ConsumerGroupAdminHandlers {
         if (fields.has("strategy") || fields.has("session_timeout_ms") || fields.has("session_timeout_secs")) {
             throw JsonObjectReader.invalid("'strategy' and 'session_timeout_ms' go with the type exclusive");
         }
-        store.room(128);
+        store.requireLogCapacity(128);
         if (present) {
             configure(fields);
         } else {
@@ -160,7 +160,7 @@ final class ConsumerGroupAdminHandlers {
         if (store.isExclusive()) {
             exclusive(call).delete(store.group);
         } else {
-            store.room(0);
+            store.requireLogCapacity(0);
             SharedGroupServiceAdapter.checked(store.commands().delete(store.room(), store.group));
         }
         call.out().beginObject().name("success").flag(true).endObject();

@@ -42,7 +42,7 @@ final class JsonEventAppender {
     }
 
     private OperationOutcome append(int events) {
-        store.room(store.commands().encodedBytes());
+        store.requireLogCapacity(store.commands().encodedBytes());
         if (events > millis.length) {
             millis = new long[events];
             sequences = new long[events];

@@ -126,7 +126,7 @@ final class PendingEventHandlers {
         JsonObjectReader fields = call.payload();
         if (fields.has("offsets")) {
             List<Long> offsets = offsets(fields);
-            store.room(16L * offsets.size());
+            store.requireLogCapacity(16L * offsets.size());
             List<String> names = offsets.stream().map(String::valueOf).toList();
             OperationOutcome outcome =
                     deadLetters.redrive(store.room(), store.group, new Selection.Offsets(offsets), 0, 0);
@@ -145,7 +145,7 @@ final class PendingEventHandlers {
             throw JsonObjectReader.invalid("'limit' and 'rate_per_second' must not be negative");
         }
         OperationRequester by = call.checkedRequester();
-        store.room(1024);
+        store.requireLogCapacity(1024);
         SharedGroupServiceAdapter.checked(
                 deadLetters.redrive(store.room(), store.group, matching(fields), limit, (int) rate));
         redrives.started(by, Bytes.of(store.room()), Bytes.of(store.group));
@@ -153,7 +153,7 @@ final class PendingEventHandlers {
     }
 
     private void control(RedriveAction action) {
-        store.room(16);
+        store.requireLogCapacity(16);
         SharedGroupServiceAdapter.checked(deadLetters.control(store.room(), store.group, action));
     }
 
@@ -215,7 +215,7 @@ final class PendingEventHandlers {
     private void purge(CommandCall call) {
         store.shared(call);
         JsonObjectReader fields = call.payload();
-        store.room(1024);
+        store.requireLogCapacity(1024);
         Selection selection = fields.has("offsets") ? new Selection.Offsets(offsets(fields)) : matching(fields);
         OperationOutcome outcome =
                 SharedGroupServiceAdapter.checked(deadLetters.purge(store.room(), store.group, selection));

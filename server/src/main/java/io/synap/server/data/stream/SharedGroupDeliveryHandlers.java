@@ -67,7 +67,7 @@ final class SharedGroupDeliveryHandlers {
     }
 
     private boolean receive(ResultEncoder out, int most, boolean noAck, long lease, boolean last) {
-        store.room(64);
+        store.requireLogCapacity(64);
         RoomIdentity label = store.rooms.with(RoomIdentity::of);
         DeliveryCopyBuffer batch = store.batch(most);
         SharedGroupServiceAdapter.checked(
@@ -147,7 +147,7 @@ final class SharedGroupDeliveryHandlers {
         if (receipts.isEmpty()) {
             throw JsonObjectReader.invalid("field 'receipts' is empty");
         }
-        store.room(32L * receipts.size() + error.length());
+        store.requireLogCapacity(32L * receipts.size() + error.length());
         writeResults(call.out(), "receipt", receipts, SharedGroupServiceAdapter.checked(started.settle()));
     }
 

@@ -91,9 +91,9 @@ final class SharedGroupServiceAdapter {
         checkShared();
     }
 
-    /** As {@link StreamServiceAdapter#room(long)}, for an operation of this size without its names. */
-    void room(long bytes) {
-        rooms.room(bytes + group.length() + consumer.length());
+    /** As {@link StreamServiceAdapter#requireLogCapacity(long)}, for an operation of this size without its names. */
+    void requireLogCapacity(long bytes) {
+        rooms.requireLogCapacity(bytes + group.length() + consumer.length());
     }
 
     /**

@@ -121,7 +121,7 @@ final class StreamEventHandlers {
     private void remove(CommandCall call) {
         store.room(call);
         long offset = call.number(1, "offset");
-        store.room(32);
+        store.requireLogCapacity(32);
         EventId id = store.with(room -> id(room, offset));
         OperationOutcome outcome = StreamServiceAdapter.checked(store.commands().remove(store.room, List.of(id)));
         if (outcome.number() == 0) {

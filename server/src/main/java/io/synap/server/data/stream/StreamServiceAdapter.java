@@ -140,7 +140,7 @@ final class StreamServiceAdapter {
 
     /** Creates the room or changes its settings; returns whether it was created. */
     boolean configure(Mode mode, Settings settings) {
-        room(64);
+        requireLogCapacity(64);
         if (mode != Mode.UPDATE && !exists()) {
             bounds.ensureRoom(engine);
         }
@@ -154,7 +154,7 @@ final class StreamServiceAdapter {
         if (!force && access().isInternalRoom(name.toArray())) {
             throw InternalRoomRegistry.needsForce("room");
         }
-        room(TopicService.bytesMax(topics.roomReaderCount(name)));
+        requireLogCapacity(TopicService.bytesMax(topics.roomReaderCount(name)));
         if (!topics.deleteRoom(name)) {
             throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
         }
@@ -165,7 +165,7 @@ final class StreamServiceAdapter {
      *
      * @throws LogFullException to repeat the command when it has
      */
-    void room(long bytes) {
+    void requireLogCapacity(long bytes) {
         if (!access().hasLogSpace(bytes + room.length() + OVERHEAD_BYTES)) {
             throw new LogFullException();
         }
@@ -246,7 +246,7 @@ final class StreamServiceAdapter {
 
     /** Removes the oldest events and returns how many. */
     long trim(Trim trim) {
-        room(64);
+        requireLogCapacity(64);
         return checked(commands.trim(room, trim)).number();
     }
 }
