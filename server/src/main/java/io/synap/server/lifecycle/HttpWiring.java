@@ -39,7 +39,7 @@ import io.synap.server.data.completion.CompletionPublisher;
 import io.synap.server.data.completion.OperationRequester;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.pubsub.PubSubService;
-import io.synap.server.data.stream.RoomSubscriptionContext;
+import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.lifecycle.extension.LogAnalysisService;
 import io.synap.server.lifecycle.family.CommandServices;

@@ -13,7 +13,7 @@ import io.synap.server.data.completion.OperationRequester;
 import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.stream.RoomSubscriberCounts;
-import io.synap.server.data.stream.RoomSubscriptionContext;
+import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import java.util.concurrent.TimeUnit;
 
 /**

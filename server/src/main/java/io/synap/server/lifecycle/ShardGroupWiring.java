@@ -23,8 +23,8 @@ import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.PubSubShardGroupBridge;
 import io.synap.server.data.queue.QueueHandlerRegistry;
 import io.synap.server.data.script.FunctionLibraryStore;
-import io.synap.server.data.stream.StreamHandlerRegistry;
-import io.synap.server.data.topic.TopicListScatterGather;
+import io.synap.server.data.stream.room.StreamHandlerRegistry;
+import io.synap.server.data.topic.json.TopicListScatterGather;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -14,7 +14,7 @@ import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
-import io.synap.server.data.stream.StreamHandlerRegistry;
+import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.util.List;
 
 /** Opens subscriptions to the progress of analyses. Confined to one event loop. */

@@ -27,7 +27,7 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
-import io.synap.server.data.stream.StreamHandlerRegistry;
+import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.http;
 
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.data.topic.TopicHandlerRegistry;
+import io.synap.server.data.topic.json.TopicHandlerRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

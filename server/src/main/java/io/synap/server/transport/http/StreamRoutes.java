@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.FieldSchema;
-import io.synap.server.data.stream.StreamHandlerRegistry;
+import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.util.ArrayList;
 import java.util.List;
 

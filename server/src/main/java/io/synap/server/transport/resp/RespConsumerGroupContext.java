@@ -8,7 +8,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.server.data.stream.DeliveryCopyBuffer;
+import io.synap.server.data.stream.group.DeliveryCopyBuffer;
 import io.synap.server.data.stream.SharedGroupService;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
-import io.synap.server.data.stream.DeliveryCopyBuffer;
+import io.synap.server.data.stream.group.DeliveryCopyBuffer;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.SharedGroupDeliveryService.Claim;
 import io.synap.server.data.stream.StreamIdCodec;

@@ -6,7 +6,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.stream.DeliveryCopyBuffer;
+import io.synap.server.data.stream.group.DeliveryCopyBuffer;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.StreamIdCodec;
 import java.util.ArrayList;

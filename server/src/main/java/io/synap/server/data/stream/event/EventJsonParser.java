@@ -1,0 +1,176 @@
+package io.synap.server.data.stream.event;
+
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.StreamService;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.EventFields;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ValueJson;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses events from JSON: {@code {event, data | data_base64, key?, headers?, stream_id?, correlation_id?, …,
+ * metadata?: {correlation_id?, …}, fields?: {name: value}}}. Confined to one event loop.
+ *
+ * <p>A string is stored without quotes, any other JSON value as compact JSON text.
+ */
+public final class EventJsonParser {
+    static final FieldSchema KNOWN = CommandCatalogue.get("stream.publish").takes();
+
+    private static final int[] METADATA = {
+        EventFields.CORRELATION_ID,
+        EventFields.CAUSATION_ID,
+        EventFields.REQUEST_ID,
+        EventFields.USER_ID,
+        EventFields.SOURCE,
+        EventFields.VERSION,
+        EventFields.AGGREGATE_ID,
+        EventFields.AGGREGATE_TYPE
+    };
+
+    private static final Set<String> METADATA_NAMES =
+            Arrays.stream(METADATA).mapToObj(EventFields::name).collect(Collectors.toUnmodifiableSet());
+
+    private static final int FIELDS_MAX = 1024;
+
+    private final StreamService rooms;
+    private final NativeByteString name = new NativeByteString();
+    private final NativeByteString value = new NativeByteString();
+    private final StreamIdCodec id = new StreamIdCodec();
+    private int count;
+
+    public EventJsonParser(StreamService rooms) {
+        this.rooms = rooms;
+    }
+
+    /**
+     * Adds an event to the append that {@link StreamService} is encoding.
+     *
+     * @param published whether the request uses the hivellm/synap-compatible API, in which unknown fields are ignored
+     * @param traceparent the trace context for the headers, unless they have one; null for none
+     * @throws SynapException INVALID_ARGUMENT when the event is empty or a field is not valid
+     */
+    void add(JsonObjectReader event, boolean published, @Nullable String traceparent) {
+        beginEvent(event);
+        count = 0;
+        put(EventFields.EVENT, event, event.has("event") ? "event" : "event_type");
+        data(event);
+        put(EventFields.KEY, event, "key");
+        headers(event, traceparent);
+        metadata(event, published);
+        others(event);
+        if (count == 0) {
+            throw JsonObjectReader.invalid("the event is empty; field 'event' or 'data' is expected");
+        }
+    }
+
+    private void headers(JsonObjectReader event, @Nullable String traceparent) {
+        boolean own = event.has("headers");
+        if (!own && traceparent == null) {
+            return;
+        }
+        JsonNode given = own ? event.any("headers") : JsonNodeFactory.instance.objectNode();
+        if (!(given instanceof ObjectNode headers)) {
+            throw JsonObjectReader.invalid("field 'headers' must be an object");
+        }
+        boolean traced = traceparent != null && !headers.has(Tracing.HEADER);
+        ValueJson.read(traced ? headers.deepCopy().put(Tracing.HEADER, traceparent) : headers, value);
+        rooms.field(EventFields.HEADERS, value);
+        count += own ? 1 : 0;
+    }
+
+    private void beginEvent(JsonObjectReader event) {
+        String wanted = event.textOrNull("stream_id");
+        if (wanted == null || wanted.equals("*")) {
+            rooms.beginEvent();
+            return;
+        }
+        NativeByteString text = value.set(wanted);
+        if (!id.readNew(text)) {
+            throw new SynapException(ErrorCode.INVALID_EVENT_ID);
+        }
+        rooms.beginEvent(id.kind(), id.millis(), id.sequence());
+    }
+
+    private void put(int code, JsonObjectReader event, String field) {
+        if (event.textIfPresent(field, value)) {
+            put(code);
+        }
+    }
+
+    private void put(int code, JsonNode content) {
+        ValueJson.read(content, value);
+        put(code);
+    }
+
+    private void put(int code) {
+        rooms.field(code, value);
+        count++;
+    }
+
+    private void data(JsonObjectReader event) {
+        String encoded = event.textOrNull("data_base64");
+        JsonNode data = event.find("data");
+        if (encoded != null && data != null) {
+            throw JsonObjectReader.invalid("'data' and 'data_base64' exclude each other");
+        }
+        if (encoded != null) {
+            try {
+                value.set(Base64.getDecoder().decode(encoded));
+            } catch (IllegalArgumentException wrong) {
+                throw JsonObjectReader.invalid("field 'data_base64' is not base64");
+            }
+            put(EventFields.DATA);
+        } else if (data != null) {
+            put(data.isTextual() ? EventFields.DATA_TEXT : EventFields.DATA, data);
+        }
+    }
+
+    private void metadata(JsonObjectReader event, boolean published) {
+        JsonObjectReader nested = event.object("metadata");
+        if (!published) {
+            nested.only(METADATA_NAMES);
+        }
+        for (int code : METADATA) {
+            String field = EventFields.name(code);
+            JsonObjectReader holder = nested.has(field) ? nested : event;
+            if (!holder.has(field)) {
+                continue;
+            }
+            JsonNode content = holder.any(field);
+            if (content.isContainerNode()) {
+                throw JsonObjectReader.invalid("field '" + field + "' must be a string");
+            }
+            put(code, content);
+        }
+    }
+
+    private void others(JsonObjectReader event) {
+        JsonNode others = event.find("fields");
+        if (others == null || others.isNull()) {
+            return;
+        }
+        if (!others.isObject() || others.size() > FIELDS_MAX) {
+            throw JsonObjectReader.invalid("field 'fields' must be an object of at most " + FIELDS_MAX + " fields");
+        }
+        for (Map.Entry<String, JsonNode> each : others.properties()) {
+            name.set(each.getKey());
+            ValueJson.read(each.getValue(), value);
+            rooms.field(name, value);
+            count++;
+        }
+    }
+}

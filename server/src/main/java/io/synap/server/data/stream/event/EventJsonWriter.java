@@ -1,0 +1,176 @@
+package io.synap.server.data.stream.event;
+
+import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.engine.stream.EventFieldCursor;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EventFields;
+import io.synap.server.core.value.BoundedJsonParser;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.Utf8;
+import io.synap.server.core.value.ValueJson;
+
+/**
+ * Writes events as JSON. Confined to one event loop.
+ *
+ * <pre>
+ * {id: "room:epoch:offset", stream_id: "ms-seq", offset, room, event, key?, data, headers?, timestamp,
+ *  metadata: {correlation_id?, causation_id?, …}, fields?: [{name, value}, …]}
+ * </pre>
+ *
+ * {@code fields} contains fields with other names, and repeated fields. Binary values are base64, and {@code _base64} is appended
+ * to their names.
+ */
+public final class EventJsonWriter {
+    /** The form of the payload. */
+    public enum Data {
+        /** A JSON value, or a string if the payload is not JSON. */
+        NATURAL,
+        /**
+         * An array with the bytes of the JSON text as numbers from 0 to 255, as in the hivellm/synap-compatible API.
+         */
+        OCTETS
+    }
+
+    private static final int SHOWN_APART = bit(EventFields.EVENT)
+            | bit(EventFields.DATA)
+            | bit(EventFields.DATA_TEXT)
+            | bit(EventFields.KEY)
+            | bit(EventFields.HEADERS);
+
+    private final EventFieldCursor cursor = new EventFieldCursor();
+    private final NativeByteString scratch = new NativeByteString();
+    private long fields;
+    private int fieldsLength;
+
+    /** Writes one event of a batch. */
+    void write(ResultEncoder out, RoomIdentity room, EventCopyBuffer batch, int index, Data form) {
+        out.beginObject();
+        members(out, room, batch, index, form);
+        out.endObject();
+    }
+
+    /** Writes the members of an event into an object to which the caller adds others. */
+    public void members(ResultEncoder out, RoomIdentity room, EventCopyBuffer batch, int index, Data form) {
+        fields = batch.fields(index);
+        fieldsLength = batch.fieldsLength(index);
+        out.name("id").text(room.id(batch.offset(index)));
+        out.name("stream_id").text(StreamIdCodec.text(batch.millis(index), batch.sequence(index)));
+        out.name("offset").number(batch.offset(index));
+        out.name("room").text(room.name());
+        if (seek(EventFields.EVENT)) {
+            member(out, "event");
+        } else {
+            out.name("event").nullValue();
+        }
+        if (seek(EventFields.KEY)) {
+            member(out, "key");
+        }
+        data(out, form);
+        if (seek(EventFields.HEADERS)) {
+            headers(out);
+        }
+        out.name("timestamp").number(batch.time(index));
+        metadata(out);
+        others(out);
+    }
+
+    /** Repeats a field of the last event under another name; null when the event does not have it. */
+    void again(ResultEncoder out, int code, String as) {
+        if (seek(code)) {
+            member(out, as);
+        } else {
+            out.name(as).nullValue();
+        }
+    }
+
+    private EventFieldCursor begin() {
+        return cursor.of(fields, fieldsLength);
+    }
+
+    private boolean seek(int code) {
+        return begin().seek(code);
+    }
+
+    private void data(ResultEncoder out, Data form) {
+        boolean plain = seek(EventFields.DATA);
+        boolean string = !plain && seek(EventFields.DATA_TEXT);
+        boolean present = plain || string;
+        long value = present ? cursor.valueAddress() : 0;
+        int length = present ? cursor.valueLength() : 0;
+        if (form == Data.OCTETS) {
+            out.name("data").beginArray();
+            if (present) {
+                scratch.set(ValueJson.document(value, length, string));
+                out.octets(scratch.address(), scratch.length());
+            }
+            out.endArray();
+        } else if (!present) {
+            out.name("data").nullValue();
+        } else if (plain && Utf8.isValid(value, length)) {
+            ValueJson.natural(out.name("data"), value, length);
+        } else {
+            ValueJson.named(out, "data", value, length);
+        }
+    }
+
+    /** Writes the headers, which are a JSON object unless a Redis client has stored another value. */
+    private void headers(ResultEncoder out) {
+        long value = cursor.valueAddress();
+        int length = cursor.valueLength();
+        boolean object = length > 1 && RawMemory.getByte(value) == '{';
+        if (object && BoundedJsonParser.isDocument(RawMemory.toArray(value, length))) {
+            out.name("headers").verbatim(value, length);
+        } else {
+            member(out, "headers");
+        }
+    }
+
+    private void metadata(ResultEncoder out) {
+        out.name("metadata").beginObject();
+        var _ = begin();
+        int seen = SHOWN_APART;
+        while (cursor.next()) {
+            int code = cursor.code();
+            if (code != 0 && (seen & bit(code)) == 0) {
+                seen |= bit(code);
+                member(out, EventFields.name(code));
+            }
+        }
+        out.endObject();
+    }
+
+    private void others(ResultEncoder out) {
+        var _ = begin();
+        int seen = 0;
+        boolean any = false;
+        while (cursor.next()) {
+            int code = cursor.code();
+            if (code != 0 && (seen & bit(code)) == 0) {
+                seen |= bit(code);
+                continue;
+            }
+            if (!any) {
+                out.name("fields").beginArray();
+                any = true;
+            }
+            out.beginObject();
+            ValueJson.named(out, "name", cursor.nameAddress(), cursor.nameLength());
+            member(out, "value");
+            out.endObject();
+        }
+        if (any) {
+            out.endArray();
+        }
+    }
+
+    /** Writes the value at the cursor under a name. */
+    private void member(ResultEncoder out, String as) {
+        ValueJson.named(out, as, cursor.valueAddress(), cursor.valueLength());
+    }
+
+    private static int bit(int code) {
+        return 1 << code;
+    }
+}

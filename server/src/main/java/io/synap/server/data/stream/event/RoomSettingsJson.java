@@ -1,0 +1,62 @@
+package io.synap.server.data.stream.event;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A room's settings as JSON: {@code {retention: {count, bytes, age_ms}, compaction: "none" | "key"}}. Missing settings do not
+ * change; null and 0 mean no limit. Stateless.
+ */
+public final class RoomSettingsJson {
+
+    private static final Set<String> RETENTION = Set.of("count", "bytes", "age_ms");
+
+    private RoomSettingsJson() {}
+
+    public static Settings read(JsonObjectReader fields) {
+        JsonObjectReader retention =
+                JsonObjectReader.of(fields.find("retention")).only(RETENTION);
+        return new Settings(
+                bound(retention, "count"), bound(retention, "bytes"), bound(retention, "age_ms"), compacted(fields));
+    }
+
+    private static @Nullable Long bound(JsonObjectReader retention, String name) {
+        JsonNode given = retention.find(name);
+        if (given == null) {
+            return null;
+        }
+        long bound = given.isNull() ? 0 : retention.integer(name);
+        if (bound < 0) {
+            throw JsonObjectReader.invalid("retention." + name + " must not be negative");
+        }
+        return bound;
+    }
+
+    public static @Nullable Boolean compacted(JsonObjectReader fields) {
+        String compaction = fields.textOrNull("compaction");
+        return switch (compaction) {
+            case null -> null;
+            case "none" -> false;
+            case "key" -> true;
+            default -> throw JsonObjectReader.invalid("field 'compaction' must be none or key");
+        };
+    }
+
+    public static void write(ResultEncoder out, StreamRoom.Config config) {
+        out.name("retention").beginObject();
+        bound(out, "count", config.eventsMax());
+        bound(out, "bytes", config.bytesMax());
+        bound(out, "age_ms", config.ageMillisMax());
+        out.endObject();
+        out.name("compaction").text(config.compacted() ? "key" : "none");
+    }
+
+    private static void bound(ResultEncoder out, String name, long bound) {
+        out.name(name).any(bound == 0 ? null : bound);
+    }
+}

@@ -1,0 +1,117 @@
+package io.synap.server.data.stream.event;
+
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.ResultEncoder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A snapshot of a room's state.
+ *
+ * @param bytes size of the events, as the retention counts it
+ * @param consumed number of events that shared groups have delivered, counted once per group
+ * @param oldest when the oldest event was appended, milliseconds since 1970; null in an empty room
+ */
+public record RoomStatsSnapshot(
+        RoomIdentity label,
+        long length,
+        long firstOffset,
+        long nextOffset,
+        String lastId,
+        long bytes,
+        long entriesAdded,
+        long consumed,
+        long created,
+        @Nullable Long oldest,
+        StreamRoom.Config config,
+        boolean internal) {
+
+    /** Copies the state while the shard is locked. */
+    public static RoomStatsSnapshot of(StreamRoom room, ShardAccessor access) {
+        long first = room.firstEvent();
+        return new RoomStatsSnapshot(
+                RoomIdentity.of(room),
+                room.length(),
+                room.firstOffset(),
+                room.nextOffset(),
+                StreamIdCodec.text(room.lastIdMillis(), room.lastIdNumber()),
+                room.bytes(),
+                room.entriesAdded(),
+                consumed(room.groups()),
+                access.toWall(room.created()),
+                first == 0 ? null : access.toWall(StoredStreamEvent.time(first)),
+                room.config(),
+                access.isInternalRoom(room.name()));
+    }
+
+    private static long consumed(@Nullable RoomGroups groups) {
+        long consumed = 0;
+        if (groups != null) {
+            for (SharedConsumerGroup group : groups.all()) {
+                consumed += group.counts().delivered() - group.counts().redelivered();
+            }
+        }
+        return consumed;
+    }
+
+    /** Writes the form of REST. */
+    public void write(ResultEncoder out) {
+        out.beginObject()
+                .name("room")
+                .text(label.name())
+                .name("epoch")
+                .number(label.epoch())
+                .name("length")
+                .number(length)
+                .name("first_offset")
+                .number(firstOffset)
+                .name("next_offset")
+                .number(nextOffset)
+                .name("last_stream_id")
+                .text(lastId)
+                .name("bytes")
+                .number(bytes)
+                .name("entries_added")
+                .number(entriesAdded)
+                .name("created_at")
+                .number(created)
+                .name("oldest_event_at")
+                .any(oldest);
+        RoomSettingsJson.write(out, config);
+        if (internal) {
+            out.name("internal").flag(true);
+        }
+        out.endObject();
+    }
+
+    /** Writes the form of the hivellm/synap-compatible API. */
+    public void writeStats(ResultEncoder out, int subscribers) {
+        out.beginObject()
+                .name("name")
+                .text(label.name())
+                .name("message_count")
+                .number(length)
+                .name("min_offset")
+                .number(firstOffset)
+                .name("max_offset")
+                .number(Math.max(0, nextOffset - 1))
+                .name("subscriber_count")
+                .number(subscribers)
+                .name("total_published")
+                .number(EpochSequenceNumbers.count(nextOffset))
+                .name("total_consumed")
+                .number(consumed)
+                .name("dropped")
+                .number(EpochSequenceNumbers.count(nextOffset) - length)
+                .name("created_at")
+                .number(created)
+                .name("generation")
+                .number(label.epoch())
+                .endObject();
+    }
+}

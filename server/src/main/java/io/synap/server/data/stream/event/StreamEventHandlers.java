@@ -1,0 +1,140 @@
+package io.synap.server.data.stream.event;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import java.util.List;
+
+/** Handles the commands that append, read and remove events, in the form of REST. Confined to one event loop. */
+public final class StreamEventHandlers {
+    private final StreamServiceAdapter store;
+    private final JsonEventAppender publishing;
+    private final CorrelationIdSearch causes;
+
+    public StreamEventHandlers(StreamServiceAdapter store, JsonEventAppender publishing, CorrelationIdSearch causes) {
+        this.store = store;
+        this.publishing = publishing;
+        this.causes = causes;
+    }
+
+    public void register(CommandRegistry registry) {
+        registry.add("stream.mpublish", this::publishSeveral)
+                .add("stream.read", this::read)
+                .add("stream.get", this::get)
+                .add("stream.xdel", this::remove);
+    }
+
+    public void publish(CommandCall call) {
+        JsonObjectReader fields = store.roomToPublish(call, given -> given.has("events"));
+        ResultEncoder out = call.out();
+        String room = RoomIdentity.text(store.room.toArray());
+        if (!fields.has("events")) {
+            OperationOutcome outcome = publishing.one(fields, false, call.traceparent());
+            out.beginObject();
+            publishing.ids(out, new RoomIdentity(room, outcome.version()), outcome, 0);
+            out.name("room").text(room).endObject();
+            return;
+        }
+        publishSeveral(call, fields);
+    }
+
+    private void publishSeveral(CommandCall call) {
+        publishSeveral(call, store.roomToPublish(call, _ -> true));
+    }
+
+    private void publishSeveral(CommandCall call, JsonObjectReader fields) {
+        String room = RoomIdentity.text(store.room.toArray());
+        JsonNode events = fields.array("events", store.batchMax());
+        if (events.isEmpty()) {
+            throw JsonObjectReader.invalid("field 'events' is empty");
+        }
+        OperationOutcome outcome = publishing.several(events, call.traceparent());
+        ResultEncoder out = call.out();
+        out.beginObject().name("room").text(room).name("events").beginArray();
+        for (int i = 0; i < events.size(); i++) {
+            out.beginObject();
+            publishing.ids(out, new RoomIdentity(room, outcome.version()), outcome, i);
+            out.endObject();
+        }
+        out.endArray().endObject();
+    }
+
+    private void read(CommandCall call) {
+        var _ = store.roomToRead(call);
+        RequestParameters query = call.arguments();
+        int limit = store.limit(query);
+        String correlation = query.textOrNull("correlation_id");
+        if (correlation != null) {
+            reject(query, "with correlation_id", "from", "wait_ms", "reverse");
+            causes.inRoom(call, correlation, query.textOrNull("cursor"), limit);
+            return;
+        }
+        reject(query, "without correlation_id", "cursor");
+        boolean back = query.flag("reverse");
+        long wait = StreamServiceAdapter.waitMillis(query);
+        if (back && wait > 0) {
+            throw JsonObjectReader.invalid("'reverse' and 'wait_ms' exclude each other");
+        }
+        new EventPageLongPoll(
+                        store,
+                        EventPageStart.parse(query.textOrNull("from"), back).by(store.access()),
+                        back,
+                        limit,
+                        Data.NATURAL,
+                        out -> out.beginObject().name("data").beginArray(),
+                        (out, next, more) -> endPage(out, limit, back, next, more))
+                .answer(call, wait);
+    }
+
+    private static void reject(RequestParameters query, String when, String... names) {
+        for (String name : names) {
+            if (query.has(name)) {
+                throw JsonObjectReader.invalid("'" + name + "' cannot be used " + when);
+            }
+        }
+    }
+
+    private static void endPage(ResultEncoder out, int limit, boolean back, long next, boolean more) {
+        ListPagination.metadata(out, limit).name("next_offset").any(back && !more ? null : next);
+        out.name("more").flag(more).endObject().endObject();
+    }
+
+    private void get(CommandCall call) {
+        var _ = store.roomToRead(call);
+        long offset = call.number(1, "offset");
+        RoomIdentity label = store.readOne(offset);
+        store.json().write(call.out(), label, store.batch(), 0, Data.NATURAL);
+        store.batch().clear();
+    }
+
+    private void remove(CommandCall call) {
+        store.room(call);
+        long offset = call.number(1, "offset");
+        store.requireLogCapacity(32);
+        EventId id = store.with(room -> id(room, offset));
+        OperationOutcome outcome = StreamServiceAdapter.checked(store.commands().remove(store.room, List.of(id)));
+        if (outcome.number() == 0) {
+            throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
+        }
+        call.out().beginObject().name("success").flag(true).endObject();
+    }
+
+    private static EventId id(StreamRoom room, long offset) {
+        long event = room.event(offset);
+        if (event == 0) {
+            throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
+        }
+        return new EventId(EventId.Kind.EXPLICIT, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
+    }
+}

@@ -1,0 +1,187 @@
+package io.synap.server.data.stream.group;
+
+import io.synap.server.data.stream.SharedGroupDeliveryService;
+import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Handles the commands that receive events of a shared group, and acknowledge, return, reject or extend deliveries.
+ * Confined to one event loop.
+ *
+ * <p>A receipt {@code offset-number} names a delivery. An offset alone names the last delivery of the event.
+ */
+public final class SharedGroupDeliveryHandlers {
+    private static final int LIMIT_DEFAULT = 1;
+
+    private final SharedGroupServiceAdapter store;
+    private final SharedGroupDeliveryService deliveries;
+    private final NativeByteString error = new NativeByteString();
+
+    public SharedGroupDeliveryHandlers(SharedGroupServiceAdapter store) {
+        this.store = store;
+        this.deliveries = store.commands().deliveries();
+    }
+
+    public void register(CommandRegistry registry) {
+        registry.add("stream.receive", this::receive)
+                .add("stream.ack", this::ack)
+                .add("stream.nack", this::nack)
+                .add("stream.reject", this::reject)
+                .add("stream.extend", this::extend);
+    }
+
+    private void receive(CommandCall call) {
+        store.shared(call);
+        JsonObjectReader fields = call.payload();
+        int most = Math.min(
+                store.rooms.limit(fields, LIMIT_DEFAULT),
+                store.commands().limits().countMax());
+        long lease = fields.integer("lease_ms", 0);
+        boolean noAck = fields.flag("no_ack");
+        String consumer = fields.text("consumer");
+        byte[] room = store.room().toArray();
+        byte[] group = store.group.toArray();
+        long wait = StreamServiceAdapter.waitMillis(fields);
+        LongPollReply attempt = (out, last) -> {
+            store.room().set(room);
+            store.group.set(group);
+            store.consumer.set(consumer);
+            return receive(out, most, noAck, lease, last);
+        };
+        if (wait > 0) {
+            call.poll(DataTypeStore.Kind.ROOM, List.of(room), wait, attempt);
+        } else {
+            var _ = attempt.write(call.out(), true);
+        }
+    }
+
+    private boolean receive(ResultEncoder out, int most, boolean noAck, long lease, boolean last) {
+        store.requireLogCapacity(64);
+        RoomIdentity label = store.rooms.with(RoomIdentity::of);
+        DeliveryCopyBuffer batch = store.batch(most);
+        SharedGroupServiceAdapter.checked(
+                deliveries.read(store.room(), store.group, store.consumer, most, noAck, lease, batch));
+        if (batch.count() == 0 && !last) {
+            return false;
+        }
+        out.beginObject().name("data").beginArray();
+        for (int i = 0; i < batch.count(); i++) {
+            out.beginObject().name("receipt").text(receipt(batch.offset(i), batch.number(i)));
+            out.name("delivery_count").number(batch.deliveryCount(i));
+            out.name("redelivered").flag(batch.isRedelivered(i));
+            out.name("lease_ends_at").any(batch.deadline(i) == 0 ? null : batch.deadline(i));
+            store.rooms.json().members(out, label, batch.events(), batch.event(i), Data.NATURAL);
+            out.endObject();
+        }
+        batch.clear();
+        out.endArray().endObject();
+        return true;
+    }
+
+    static String receipt(long offset, long number) {
+        return offset + "-" + number;
+    }
+
+    private void ack(CommandCall call) {
+        store.shared(call);
+        settle(call, deliveries.beginAck(store.room(), store.group));
+    }
+
+    private void nack(CommandCall call) {
+        JsonObjectReader fields = call.payload();
+        long delay = fields.integer("delay_ms", 0);
+        boolean backoff = fields.flag("backoff");
+        boolean release = fields.flag("release");
+        if (delay < 0 || (delay > 0 ? 1 : 0) + (backoff ? 1 : 0) + (release ? 1 : 0) > 1) {
+            throw JsonObjectReader.invalid(
+                    "'delay_ms' is not negative, and 'delay_ms', 'backoff' and 'release' exclude each other");
+        }
+        if (release) {
+            nack(call, new Retry.Released());
+        } else if (backoff) {
+            nack(call, new Retry.Backoff());
+        } else {
+            nack(call, delay > 0 ? new Retry.After(delay) : new Retry.AtOnce());
+        }
+    }
+
+    private void reject(CommandCall call) {
+        nack(call, new Retry.Never());
+    }
+
+    private void nack(CommandCall call, Retry retry) {
+        store.shared(call);
+        String reason = call.payload().textOrNull("error");
+        error.set(reason == null ? "" : reason);
+        settle(call, deliveries.beginNack(store.room(), store.group, retry, error));
+    }
+
+    private void extend(CommandCall call) {
+        store.shared(call);
+        long lease = call.payload().integer("lease_ms");
+        if (lease < 1) {
+            throw JsonObjectReader.invalid("field 'lease_ms' must be at least 1");
+        }
+        settle(call, deliveries.beginExtend(store.room(), store.group, lease));
+    }
+
+    /** Applies the command that was started to the deliveries that the call names. */
+    private void settle(CommandCall call, SharedGroupDeliveryService started) {
+        List<String> receipts = new ArrayList<>();
+        for (JsonNode each : call.payload().array("receipts", store.rooms.batchMax())) {
+            String receipt = each.isValueNode() ? each.asText() : "";
+            add(started, receipt);
+            receipts.add(receipt);
+        }
+        if (receipts.isEmpty()) {
+            throw JsonObjectReader.invalid("field 'receipts' is empty");
+        }
+        store.requireLogCapacity(32L * receipts.size() + error.length());
+        writeResults(call.out(), "receipt", receipts, SharedGroupServiceAdapter.checked(started.settle()));
+    }
+
+    private static void add(SharedGroupDeliveryService started, String receipt) {
+        int dash = receipt.indexOf('-');
+        try {
+            long offset = Long.parseLong(receipt, 0, dash < 0 ? receipt.length() : dash, 10);
+            long number = dash < 0 ? 0 : Long.parseLong(receipt, dash + 1, receipt.length(), 10);
+            started.delivery(offset, number);
+        } catch (NumberFormatException | IndexOutOfBoundsException malformed) {
+            throw JsonObjectReader.invalid(
+                    "'" + JsonObjectReader.shorten(receipt) + "' is not a receipt (offset-number)");
+        }
+    }
+
+    /** Writes the result of each item, and how many succeeded and failed. */
+    static void writeResults(ResultEncoder out, String itemName, List<String> items, OperationOutcome outcome) {
+        int done = 0;
+        out.beginObject().name("results").beginArray();
+        for (int i = 0; i < outcome.count(); i++) {
+            ErrorCode error = outcome.itemError(i);
+            out.beginObject().name(itemName).text(items.get(i));
+            out.name("success").flag(error == null);
+            if (error == null) {
+                done++;
+            } else {
+                out.name("code").text(error.name()).name("error").text(error.message());
+            }
+            out.endObject();
+        }
+        out.endArray().name("done").number(done);
+        out.name("refused").number(outcome.count() - (long) done).endObject();
+    }
+}

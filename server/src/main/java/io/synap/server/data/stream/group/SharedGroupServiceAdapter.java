@@ -1,0 +1,128 @@
+package io.synap.server.data.stream.group;
+
+import io.synap.server.data.stream.SharedGroupService;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.value.NativeByteString;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adapts the shared group service for HTTP and WebSocket: calls apply to {@link StreamServiceAdapter#room} and {@link #group}, and
+ * throw errors. Confined to one event loop.
+ */
+public final class SharedGroupServiceAdapter {
+    final StreamServiceAdapter rooms;
+    final NativeByteString group = new NativeByteString();
+    final NativeByteString consumer = new NativeByteString();
+
+    private final SharedGroupService commands;
+    private final ExclusiveGroupDelegate exclusive;
+    private final DeliveryCopyBuffer batch;
+
+    public SharedGroupServiceAdapter(
+            StreamServiceAdapter rooms, SharedGroupService commands, ExclusiveGroupDelegate exclusive) {
+        this.rooms = rooms;
+        this.commands = commands;
+        this.batch = new DeliveryCopyBuffer(commands.access());
+        this.exclusive = exclusive;
+    }
+
+    ExclusiveGroupDelegate exclusive() {
+        return exclusive;
+    }
+
+    SharedGroupService commands() {
+        return commands;
+    }
+
+    NativeByteString room() {
+        return rooms.room;
+    }
+
+    private void checkName() {
+        if (group.length() > SharedGroupService.NAME_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "the group's name exceeds " + SharedGroupService.NAME_BYTES_MAX + " bytes");
+        }
+    }
+
+    private void checkShared() {
+        if (isExclusive()) {
+            throw new SynapException(
+                    ErrorCode.WRONG_TYPE,
+                    "the group is exclusive: its members read the room's events and commit offsets, see members and"
+                            + " offsets below it");
+        }
+    }
+
+    /** Whether the name belongs to an exclusive group and not to a shared one. */
+    boolean isExclusive() {
+        if (exists()) {
+            return false;
+        }
+        try {
+            return exclusive.has(room(), group);
+        } catch (ShardNotServedException away) {
+            // An exclusive group is always served together with its room.
+            return false;
+        }
+    }
+
+    /** Sets the room and the group that a command names. */
+    void names(CommandCall call) {
+        rooms.room(call);
+        call.name(1, group, "group");
+        checkName();
+    }
+
+    /**
+     * Sets the room and the group that a command for shared groups names.
+     *
+     * @throws SynapException WRONG_TYPE when the group is exclusive
+     */
+    void shared(CommandCall call) {
+        names(call);
+        checkShared();
+    }
+
+    /** As {@link StreamServiceAdapter#requireLogCapacity(long)}, for an operation of this size without its names. */
+    void requireLogCapacity(long bytes) {
+        rooms.requireLogCapacity(bytes + group.length() + consumer.length());
+    }
+
+    /**
+     * Reads the group's state while its shard is locked.
+     *
+     * @throws SynapException ROOM_NOT_FOUND, GROUP_NOT_FOUND
+     */
+    <T extends @Nullable Object> T with(Function<SharedConsumerGroup, T> use) {
+        return commands.inspect(room(), group, use);
+    }
+
+    boolean exists() {
+        return commands.inspectAll(
+                room(), groups -> groups != null && groups.find(group.address(), group.length()) != null);
+    }
+
+    /** Returns the empty batch, with memory for deliveries of the room's events. */
+    DeliveryCopyBuffer batch(int countMax) {
+        int shard = HashSlots.shardOf(room().address(), room().length());
+        batch.begin(
+                rooms.engine().shard(shard).streams(),
+                countMax,
+                commands.limits().readBytesMax());
+        return batch;
+    }
+
+    static OperationOutcome checked(OperationOutcome outcome) {
+        return StreamServiceAdapter.checked(outcome);
+    }
+}

@@ -1,0 +1,161 @@
+package io.synap.server.data.stream.room;
+
+import io.synap.server.data.stream.RoomSubscriberCounts;
+import io.synap.server.data.stream.event.EventPageLongPoll;
+import io.synap.server.data.stream.event.EventPageStart;
+import io.synap.server.data.stream.event.JsonEventAppender;
+import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.RoomSettingsJson;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
+import io.synap.server.data.stream.subscription.RoomSubscriptionSource;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.UnsubscribeHandlers;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Handles the commands {@code stream.*} of the hivellm/synap-compatible API. Confined to one event loop. */
+final class CompatStreamHandlers {
+    private final StreamServiceAdapter store;
+    private final JsonEventAppender publishing;
+    private final RoomSubscriptionSource source;
+    private final RoomSubscriberCounts audience;
+
+    CompatStreamHandlers(
+            StreamServiceAdapter store,
+            JsonEventAppender publishing,
+            RoomSubscriptionSource source,
+            RoomSubscriberCounts audience) {
+        this.store = store;
+        this.publishing = publishing;
+        this.source = source;
+        this.audience = audience;
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("stream.create", call -> create(call, Mode.CREATE))
+                .add("stream.get_or_create", call -> create(call, Mode.EITHER))
+                .add("stream.publish", this::publish)
+                .add("stream.consume", this::consume)
+                .add("stream.stats", this::stats)
+                .add("stream.list", this::list)
+                .add("stream.delete", this::delete)
+                .add("stream.subscribe", call -> call.live().subscribe(call, source.natural()))
+                .add("stream.unsubscribe", UnsubscribeHandlers::leave);
+    }
+
+    private void create(CommandCall call, Mode mode) {
+        store.room(call);
+        boolean created = store.configure(mode, RoomSettingsJson.read(call.payload()));
+        call.out()
+                .beginObject()
+                .name("success")
+                .flag(true)
+                .name("room")
+                .text(roomName())
+                .name("created")
+                .flag(created)
+                .endObject();
+    }
+
+    private String roomName() {
+        return RoomIdentity.text(store.room.toArray());
+    }
+
+    private void publish(CommandCall call) {
+        OperationOutcome outcome = publishing.one(store.roomToPublish(call, _ -> false), true, call.traceparent());
+        RoomIdentity label = new RoomIdentity(roomName(), outcome.version());
+        ResultEncoder out = call.out().beginObject();
+        publishing.ids(out, label, outcome, 0);
+        out.name("room").text(label.name()).endObject();
+    }
+
+    private void consume(CommandCall call) {
+        var _ = store.roomToRead(call);
+        RequestParameters arguments = call.arguments();
+        int limit = store.limit(arguments);
+        long from = arguments.integer("from_offset", 0);
+        long wait = arguments.integer("wait_ms", 0);
+        new EventPageLongPoll(
+                        store,
+                        call.answersAbsence() ? new EventPageStart.OffsetOrEnd(from) : new EventPageStart.Offset(from),
+                        false,
+                        limit,
+                        Data.OCTETS,
+                        CompatStreamHandlers::beginPage,
+                        CompatStreamHandlers::endPage)
+                .answer(call, wait);
+    }
+
+    private static void beginPage(ResultEncoder out) {
+        out.beginObject().name("events").beginArray();
+    }
+
+    private static void endPage(ResultEncoder out, long next, boolean more) {
+        out.endArray().name("next_offset").number(next).endObject();
+    }
+
+    private void stats(CommandCall call) {
+        store.room(call);
+        store.snapshot().writeStats(call.out(), audience.count(Bytes.of(store.room.toArray())));
+    }
+
+    private void list(CommandCall call) {
+        if (!store.access().groups().servesAll()) {
+            StreamHandlerRegistry.ROOMS.all(call, store.access(), names -> {
+                ResultEncoder out = call.out().beginObject().name("rooms").beginArray();
+                names.forEach(name -> out.text(RoomIdentity.text(name.toArray())));
+                endList(
+                        out,
+                        names.size(),
+                        names.stream()
+                                .map(Bytes::toArray)
+                                .filter(store.access()::isInternalRoom)
+                                .map(RoomIdentity::text)
+                                .toList());
+            });
+            return;
+        }
+        call.out().beginObject().name("rooms").beginArray();
+        List<String> internal = new ArrayList<>();
+        call.defer(new RoomListWriter(
+                store.access(),
+                call.allowed(),
+                "",
+                null,
+                RoomListWriter.ALL,
+                (out, room) -> {
+                    out.text(room.label().name());
+                    if (room.internal()) {
+                        internal.add(room.label().name());
+                    }
+                },
+                (out, count, cursor) -> endList(out, count, internal)));
+    }
+
+    private static void endList(ResultEncoder out, int count, List<String> internal) {
+        out.endArray();
+        if (!internal.isEmpty()) {
+            out.name("internal").any(internal);
+        }
+        out.name("count").number(count).endObject();
+    }
+
+    private void delete(CommandCall call) {
+        store.room(call);
+        store.delete(call.isForced());
+        call.out()
+                .beginObject()
+                .name("success")
+                .flag(true)
+                .name("deleted")
+                .text(roomName())
+                .endObject();
+    }
+}

@@ -1,0 +1,120 @@
+package io.synap.server.data.stream.room;
+
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.event.RoomSettingsJson;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+
+/** Handles the commands that list, show, configure and trim rooms, in the form of REST. Confined to one event loop. */
+final class RoomAdminHandlers {
+    private final StreamServiceAdapter store;
+
+    RoomAdminHandlers(StreamServiceAdapter store) {
+        this.store = store;
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("stream.rooms", this::list).add("stream.info", this::get).add("stream.xtrim", this::trim);
+    }
+
+    private void list(CommandCall call) {
+        RequestParameters arguments = call.arguments();
+        int limit = store.limit(arguments);
+        String prefix = arguments.textOrNull("prefix");
+        RoomListWriter rooms = new RoomListWriter(
+                store.access(),
+                call.allowed(),
+                prefix == null ? "" : prefix,
+                arguments.textOrNull("cursor"),
+                limit,
+                (out, room) -> room.write(out),
+                (out, count, cursor) -> ListPagination.end(out, limit, cursor));
+        ResultEncoder out = ListPagination.begin(call);
+        if (!rooms.write(out)) {
+            call.defer(rooms);
+        }
+    }
+
+    void configure(CommandCall call) {
+        store.room(call);
+        call.created(store.configure(Mode.EITHER, RoomSettingsJson.read(call.payload())));
+        store.snapshot().write(call.out());
+    }
+
+    private void get(CommandCall call) {
+        store.room(call);
+        store.snapshot().write(call.out());
+    }
+
+    private void trim(CommandCall call) {
+        store.room(call);
+        JsonObjectReader fields = call.payload();
+        long limit = fields.integer("limit", 0);
+        boolean approximate = fields.flag("approximate");
+        Trim trim = bound(fields, approximate, limit);
+        long removed = store.trim(trim);
+        call.out().beginObject().name("removed").number(removed).endObject();
+    }
+
+    private static Trim bound(JsonObjectReader fields, boolean approximate, long limit) {
+        Trim found = Trim.NONE;
+        for (Bound each : Bound.values()) {
+            if (!fields.has(each.field)) {
+                continue;
+            }
+            if (found.by() != Trim.By.NOTHING) {
+                throw JsonObjectReader.invalid("only one bound can be given");
+            }
+            found = each.read(fields, approximate, limit);
+        }
+        if (found.by() == Trim.By.NOTHING) {
+            throw JsonObjectReader.invalid(
+                    "one of count, bytes, before_offset, before_stream_id and before_ms is missing");
+        }
+        if (limit < 0 || (limit > 0 && !approximate)) {
+            throw JsonObjectReader.invalid("field 'limit' goes with approximate, and must not be negative");
+        }
+        return found;
+    }
+
+    /** The fields that can determine which events a trim removes. */
+    private enum Bound {
+        COUNT("count", Trim.By.LENGTH),
+        BYTES("bytes", Trim.By.BYTES),
+        OFFSET("before_offset", Trim.By.OFFSET),
+        ID("before_stream_id", Trim.By.ID),
+        TIME("before_ms", Trim.By.TIME);
+
+        private final String field;
+        private final Trim.By by;
+
+        Bound(String field, Trim.By by) {
+            this.field = field;
+            this.by = by;
+        }
+
+        Trim read(JsonObjectReader fields, boolean approximate, long limit) {
+            if (this == ID) {
+                StreamIdCodec id = new StreamIdCodec();
+                NativeByteString text = new NativeByteString().set(fields.text(field));
+                if (!id.read(text, 0)) {
+                    throw JsonObjectReader.invalid("field '" + field + "' is not a stream id");
+                }
+                return new Trim(by, approximate, id.millis(), id.sequence(), limit);
+            }
+            long bound = fields.integer(field);
+            if (bound < 0) {
+                throw JsonObjectReader.invalid("field '" + field + "' must not be negative");
+            }
+            return new Trim(by, approximate, bound, 0, limit);
+        }
+    }
+}

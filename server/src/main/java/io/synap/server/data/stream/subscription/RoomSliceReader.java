@@ -1,0 +1,122 @@
+package io.synap.server.data.stream.subscription;
+
+import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamService;
+import io.synap.server.data.stream.event.EventJsonWriter;
+import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.server.core.value.NativeByteString;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a room in slices for the subscribers of one event loop. Confined to that loop. The events of a slice are valid until the
+ * next slice is read.
+ */
+final class RoomSliceReader {
+    static final int SLICE_EVENTS = 64;
+    private static final int SLICE_BYTES = 64 * 1024;
+
+    private final StreamService commands;
+    private final NativeByteString name = new NativeByteString();
+    private final EventCopyBuffer batch;
+    private final EventJsonWriter json = new EventJsonWriter();
+    private RoomIdentity room = new RoomIdentity("", 0);
+    /** The events of the slice that were encoded, for each form. */
+    private final @Nullable RoomEvent[] natural = new RoomEvent[SLICE_EVENTS];
+
+    private final @Nullable RoomEvent[] octets = new RoomEvent[SLICE_EVENTS];
+
+    private long trimmedTo;
+    private long next;
+    private boolean more;
+    /** Counts slices, to detect an event that is written after its slice. */
+    private long slice;
+
+    RoomSliceReader(StreamService commands) {
+        this.commands = commands;
+        this.batch = new EventCopyBuffer(commands.access());
+    }
+
+    /**
+     * Reads the next slice.
+     *
+     * @param label identifies the room
+     * @param most maximum number of events; 0 only updates the position
+     * @return false when the room was deleted
+     */
+    boolean read(byte[] of, RoomIdentity label, long from, int most) {
+        clear();
+        room = label;
+        name.set(of);
+        @Nullable StreamRoom open = commands.open(name);
+        try {
+            batch.begin(commands.access().openShard().streams(), SLICE_EVENTS, SLICE_BYTES);
+            if (open == null || open.epoch() != label.epoch()) {
+                return false;
+            }
+            trimmedTo = open.trimmedTo();
+            long end = open.nextOffset();
+            long following = most == 0 ? from : open.read(from, end - 1, most, SLICE_BYTES, batch);
+            more = following >= 0 && most > 0;
+            next = more ? following : end;
+            return true;
+        } finally {
+            commands.close();
+        }
+    }
+
+    /** The offset before which the room has removed all events. */
+    long trimmedTo() {
+        return trimmedTo;
+    }
+
+    /** The offset at which the next slice begins. */
+    long next() {
+        return next;
+    }
+
+    /** Whether the next slice has events. */
+    boolean more() {
+        return more;
+    }
+
+    int count() {
+        return batch.count();
+    }
+
+    long offset(int index) {
+        return batch.offset(index);
+    }
+
+    /** An event of the slice, which is encoded once for all subscribers. It must be sent before the next slice is read. */
+    RoomEvent event(int index, EventJsonWriter.Data form) {
+        @Nullable RoomEvent[] made = form == EventJsonWriter.Data.NATURAL ? natural : octets;
+        RoomEvent event = made[index];
+        if (event == null) {
+            event = new RoomEvent(this, slice, room, batch, index, form);
+            made[index] = event;
+        }
+        return event;
+    }
+
+    /** @throws IllegalStateException when the slice is not the last one */
+    EventJsonWriter json(long ofSlice) {
+        if (ofSlice != slice) {
+            throw new IllegalStateException("an event is written after its slice");
+        }
+        return json;
+    }
+
+    /** The log position that must be synced before the events are sent; 0 for none. */
+    long takeAwaited() {
+        return commands.access().takeAwaited();
+    }
+
+    void clear() {
+        slice++;
+        Arrays.fill(natural, 0, batch.count(), null);
+        Arrays.fill(octets, 0, batch.count(), null);
+        batch.clear();
+    }
+}

@@ -1,0 +1,177 @@
+package io.synap.server.data.stream.subscription;
+
+import io.synap.server.data.stream.event.EventPageStart;
+import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.NamespaceAuthorizer;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.dispatch.SubscriptionSource;
+import io.synap.server.core.security.Namespace;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.data.presence.PresenceFanOutRegistry;
+import io.synap.server.data.presence.PresenceJoinRequest;
+import io.synap.server.data.presence.PresenceSubscription;
+import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Opens subscriptions to rooms. Confined to one event loop. */
+public final class RoomSubscriptionSource {
+    private static final String FROM = "from?:string time?:string cursor?:string epoch?:integer offset?:integer";
+    private static final String QUERY = FROM + " create?:boolean presence?:boolean member?:string";
+
+    private final StreamServiceAdapter store;
+    private final RoomFanOutRegistry tails;
+    private final RoomSubscriptionContext live;
+    private final PresenceFanOutRegistry presence;
+    private final NativeByteString subscriber = new NativeByteString();
+
+    public RoomSubscriptionSource(StreamServiceAdapter store, RoomSubscriptionContext live, PresenceFanOutRegistry presence) {
+        this.store = store;
+        this.tails = new RoomFanOutRegistry(store.commands());
+        this.live = live;
+        this.presence = presence;
+    }
+
+    /** Subscriptions of {@code stream.subscribe} and of the paths of REST. */
+    public SubscriptionSource natural() {
+        return this::open;
+    }
+
+    /**
+     * Subscriptions of the hivellm/synap-compatible API: payloads are arrays of bytes, and the default start is the
+     * first event.
+     */
+    SubscriptionSource compat() {
+        return this::openCompat;
+    }
+
+    public List<SubscriptionRoute> paths() {
+        return List.of(
+                SubscriptionRoute.webSocket(
+                        "stream.subscribe",
+                        "/ws/streams/{room}",
+                        QUERY,
+                        "The events of a room as they arrive.",
+                        natural()),
+                SubscriptionRoute.webSocket(
+                                "stream.subscribe",
+                                "",
+                                "",
+                                "The events of a room, in the form of the published protocol.",
+                                compat())
+                        .published("/stream/{room}/ws/{subscriber}", "from_offset?:integer"),
+                SubscriptionRoute.events(
+                        "stream.subscribe",
+                        "/api/v1/streams/{room}/events",
+                        QUERY,
+                        "The events of a room as they arrive.",
+                        natural()),
+                SubscriptionRoute.events(
+                        "stream.subscribe",
+                        "/api/v1/streams/{room}/events/live",
+                        QUERY,
+                        "The events of a room as they arrive.",
+                        natural()));
+    }
+
+    private LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+        NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
+        RequestParameters given = call.arguments();
+        SubscriptionStartPosition start = start(terms, SubscriptionStartPosition.read(given, "from", store.access()));
+        PresenceOptions attendance = presenceOptions(call, PresenceJoinRequest.find(call), terms);
+        Bytes name = Bytes.of(store.room.toArray());
+        if (given.flag("create") && !store.exists()) {
+            call.allowed().requireToo(Permission.CONFIGURE, store.room);
+            var _ = store.configure(Mode.EITHER, live.newRooms().apply(name));
+        }
+        return open(name, start, Data.NATURAL, "", attendance, sink);
+    }
+
+    private SubscriptionStartPosition start(
+            NamespaceAuthorizer.NamespacePolicy terms, SubscriptionStartPosition asked) {
+        return terms.from() == null ? asked : SubscriptionStartPosition.from(terms.from(), store.access());
+    }
+
+    /** @param watches whether the subscriber receives joins and leaves */
+    private record PresenceOptions(PresenceJoinRequest membership, boolean watches) {}
+
+    /** Null if the subscriber neither joins nor watches. */
+    private @Nullable PresenceOptions presenceOptions(
+            CommandCall call, @Nullable PresenceJoinRequest asked, NamespaceAuthorizer.NamespacePolicy terms) {
+        if (asked == null && terms.presence() != Namespace.Presence.AUTOMATIC) {
+            return null;
+        }
+        PresenceJoinRequest wanted = asked == null ? PresenceJoinRequest.WATCHING : asked;
+        return new PresenceOptions(wanted.checked(call, store.room, terms), asked != null);
+    }
+
+    private LiveSubscription openCompat(CommandCall call, SubscriptionSink sink) {
+        NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
+        call.name(1, subscriber, "subscriber_id", "subscriber");
+        RequestParameters given = call.arguments();
+        EventPageStart first = given.has("from_offset")
+                ? new EventPageStart.Offset(given.integer("from_offset"))
+                : EventPageStart.FIRST;
+        return open(
+                Bytes.of(store.room.toArray()),
+                start(terms, new SubscriptionStartPosition(null, first)),
+                Data.OCTETS,
+                RoomIdentity.text(subscriber.toArray()),
+                presenceOptions(call, null, terms),
+                sink);
+    }
+
+    public SubscriptionStartPosition.ResolvedStart resolveStart(String room, RequestParameters arguments) {
+        SubscriptionStartPosition start = SubscriptionStartPosition.read(arguments, "from", store.access());
+        store.room.set(room);
+        return store.with(start::in);
+    }
+
+    public LiveSubscription openPart(String room, RequestParameters arguments, SubscriptionSink sink) {
+        return openPart(Bytes.utf8(room), SubscriptionStartPosition.read(arguments, "from", store.access()), sink);
+    }
+
+    /** Opens a subscription to one room that is part of another subscription. */
+    LiveSubscription openPart(Bytes room, SubscriptionStartPosition start, SubscriptionSink sink) {
+        store.room.set(room.toArray());
+        return open(room, start, Data.NATURAL, "", null, sink);
+    }
+
+    private LiveSubscription open(
+            Bytes name,
+            SubscriptionStartPosition start,
+            Data form,
+            String subscriberName,
+            @Nullable PresenceOptions attendance,
+            SubscriptionSink sink) {
+        SubscriptionStartPosition.ResolvedStart place = store.with(start::in);
+        @Nullable
+        PresenceSubscription presenceEvents = attendance == null
+                ? null
+                : PresenceSubscription.open(presence, name, attendance.membership(), attendance.watches(), sink);
+        boolean open = false;
+        try {
+            RoomFanOut tail = tails.of(name, place.label(), sink.loop());
+            RoomSubscription subscription = new RoomSubscription(
+                    tail,
+                    sink,
+                    live.audience(),
+                    new RoomSubscription.Options(form, subscriberName, place.recovered(), presenceEvents),
+                    place.offset());
+            open = true;
+            return subscription;
+        } finally {
+            if (!open && presenceEvents != null) {
+                presenceEvents.close();
+            }
+        }
+    }
+}

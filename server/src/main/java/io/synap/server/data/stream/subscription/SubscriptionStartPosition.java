@@ -1,0 +1,89 @@
+package io.synap.server.data.stream.subscription;
+
+import io.synap.server.data.stream.event.EventPageStart;
+import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The position at which a subscription begins. Immutable. The caller locks the room's shard.
+ *
+ * @param seen the last event that the subscriber has received; null when it does not resume
+ * @param start used when {@code seen} is null; null for the next event
+ */
+public record SubscriptionStartPosition(
+        @Nullable RoomCursor seen, @Nullable EventPageStart start) {
+    /** @param recovered whether the room still has all requested events */
+    public record ResolvedStart(RoomIdentity label, long offset, boolean recovered) {}
+
+    /**
+     * Parses {@code cursor}, {@code epoch} and {@code offset}, {@code from}, or {@code time} in milliseconds or as ISO 8601. The
+     * default is the next event.
+     *
+     * @param from the name of the argument {@code from}
+     * @param access converts wall clock times
+     */
+    static SubscriptionStartPosition read(RequestParameters arguments, String from, ShardAccessor access) {
+        String cursor = text(arguments, "cursor");
+        if (cursor != null) {
+            return new SubscriptionStartPosition(RoomCursor.parse(cursor), null);
+        }
+        if (arguments.has("epoch")) {
+            return new SubscriptionStartPosition(
+                    RoomCursor.parse(arguments.integer("epoch") + "-" + arguments.integer("offset")), null);
+        }
+        String time = text(arguments, "time");
+        if (time != null) {
+            return new SubscriptionStartPosition(null, time(time).by(access));
+        }
+        return from(text(arguments, from), access);
+    }
+
+    /** Parses a value of {@code from}. */
+    static SubscriptionStartPosition from(@Nullable String text, ShardAccessor access) {
+        if (text == null || text.equals("next")) {
+            return new SubscriptionStartPosition(null, null);
+        }
+        return new SubscriptionStartPosition(
+                null, EventPageStart.parse(text, false).by(access));
+    }
+
+    private static EventPageStart time(String text) {
+        try {
+            return new EventPageStart.Time(Long.parseLong(text));
+        } catch (NumberFormatException noNumber) {
+            return EventPageStart.parse(text, false);
+        }
+    }
+
+    /** A string, or a number as a string. */
+    private static @Nullable String text(RequestParameters arguments, String name) {
+        if (!arguments.has(name)) {
+            return null;
+        }
+        String text =
+                arguments instanceof JsonObjectReader fields ? fields.any(name).asText() : arguments.textOrNull(name);
+        return text == null || text.isEmpty() ? null : text;
+    }
+
+    ResolvedStart in(StreamRoom room) {
+        RoomIdentity label = RoomIdentity.of(room);
+        long first = Math.max(room.trimmedTo(), 0);
+        if (seen != null) {
+            boolean same = seen.epoch() == room.epoch()
+                    && seen.offset() + 1 >= first
+                    && (seen.offset() < 0 || room.had(seen.offset()));
+            return new ResolvedStart(label, same ? seen.offset() + 1 : room.firstOffset(), same);
+        }
+        if (start == null) {
+            return new ResolvedStart(label, room.nextOffset(), true);
+        }
+        long offset = start.forwards(room);
+        return offset >= first
+                ? new ResolvedStart(label, offset, true)
+                : new ResolvedStart(label, room.firstOffset(), false);
+    }
+}

@@ -1,0 +1,138 @@
+package io.synap.server.data.topic.json;
+
+import io.synap.server.data.topic.ExclusiveGroupService;
+import io.synap.server.data.topic.PartitionState;
+import io.synap.engine.topic.ExclusiveGroupState;
+import io.synap.engine.topic.ExclusiveGroupState.MemberState;
+import io.synap.protocol.operation.TopicOperation.PartitionOffset;
+import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.protocol.operation.TopicOperation.Strategy;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Writes exclusive groups as JSON. Stateless. */
+final class ExclusiveGroupJsonWriter {
+    private ExclusiveGroupJsonWriter() {}
+
+    static String shown(Strategy strategy) {
+        return strategy.name().toLowerCase(Locale.ROOT);
+    }
+
+    static ResultEncoder source(ResultEncoder out, ExclusiveGroupState group) {
+        return out.name(group.source() == Source.TOPIC ? "topic" : "room")
+                .text(TopicArgumentReader.shown(group.sourceName()));
+    }
+
+    static void assignment(ResultEncoder out, ExclusiveGroupState group, MemberState member) {
+        out.beginObject().name("member_id").text(TopicArgumentReader.shown(member.id()));
+        out.name("group_id").text(TopicArgumentReader.shown(group.name()));
+        source(out, group).name("generation").number(group.generation());
+        out.name("session_timeout_ms").number(member.sessionTimeoutMillis());
+        partitions(out, member);
+        if (member.epoch() != 0) {
+            out.name("member_epoch").number(member.epoch()).name("revoked").beginArray();
+            member.revoked().forEach(out::number);
+            out.endArray();
+        }
+        out.endObject();
+    }
+
+    private static void partitions(ResultEncoder out, MemberState member) {
+        out.name("partitions").beginArray();
+        member.partitions().forEach(out::number);
+        out.endArray();
+    }
+
+    /** Writes the summary that a list contains. */
+    static void line(ResultEncoder out, ExclusiveGroupState group) {
+        out.beginObject().name("group_id").text(TopicArgumentReader.shown(group.name()));
+        source(out, group).name("strategy").text(shown(group.strategy()));
+        out.name("generation").number(group.generation());
+        out.name("member_count").number(group.members().size());
+        out.name("partition_count").number(group.partitions());
+        out.endObject();
+    }
+
+    /** Writes a group's complete state. */
+    static void stats(
+            ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
+        out.beginObject().name("group_id").text(TopicArgumentReader.shown(group.name()));
+        writeMetrics(source(out, group), group, groups, access);
+        out.endObject();
+    }
+
+    /** Writes the same state in the form that rooms use for groups of both types. */
+    static void ofRoom(
+            ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
+        out.beginObject().name("group").text(TopicArgumentReader.shown(group.name()));
+        source(out, group).name("type").text("exclusive");
+        writeMetrics(out, group, groups, access);
+        out.endObject();
+    }
+
+    private static void writeMetrics(
+            ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
+        out.name("state").text(group.members().isEmpty() ? "Empty" : "Stable");
+        out.name("strategy").text(shown(group.strategy()));
+        out.name("session_timeout_ms").number(group.sessionTimeoutMillis());
+        out.name("generation").number(group.generation());
+        out.name("member_count").number(group.members().size());
+        out.name("partition_count").number(group.partitions());
+        out.name("committed_partitions")
+                .number(group.committed().stream()
+                        .filter(offset -> offset != ExclusiveGroupState.NONE)
+                        .count());
+        out.name("last_rebalance_secs")
+                .any(group.generation() == 0 ? null : Math.max(0, access.now() - group.assignedMillis()) / 1000);
+        out.name("created_at").number(access.toWall(group.createdMillis()));
+        out.name("members").beginArray();
+        for (MemberState member : group.members()) {
+            out.beginObject().name("member_id").text(TopicArgumentReader.shown(member.id()));
+            out.name("session_timeout_ms").number(member.sessionTimeoutMillis());
+            out.name("session_expires_at").number(access.toWall(member.sessionDeadline()));
+            partitions(out, member);
+            out.endObject();
+        }
+        out.endArray().name("partitions").beginArray();
+        @Nullable String[] owners = owners(group);
+        long lag = 0;
+        for (int partition = 0; partition < group.partitions(); partition++) {
+            PartitionState state = groups.findPartition(group, partition);
+            long committed = group.committed().get(partition);
+            lag += state == null ? 0 : state.lag(committed);
+            out.beginObject().name("partition_id").number(partition);
+            out.name("member_id").any(owners[partition]);
+            offset(out, committed, state);
+            out.endObject();
+        }
+        out.endArray().name("lag").number(lag);
+    }
+
+    private static @Nullable String[] owners(ExclusiveGroupState group) {
+        @Nullable String[] owners = new String[group.partitions()];
+        for (MemberState member : group.members()) {
+            member.partitions().forEach(partition -> owners[partition] = TopicArgumentReader.shown(member.id()));
+        }
+        return owners;
+    }
+
+    /** Writes a committed offset and the partition's state, which is null when the partition's room was deleted. */
+    static void offset(ResultEncoder out, long committed, @Nullable PartitionState partition) {
+        out.name("offset").any(committed == ExclusiveGroupState.NONE ? null : committed);
+        out.name("first_offset").any(partition == null ? null : partition.firstOffset());
+        out.name("next_offset").any(partition == null ? null : partition.nextOffset());
+        out.name("lag").any(partition == null ? null : partition.lag(committed));
+    }
+
+    static void offsets(ResultEncoder out, List<PartitionOffset> offsets) {
+        out.name("offsets").beginArray();
+        for (PartitionOffset each : offsets) {
+            out.beginObject().name("partition_id").number(each.partition());
+            out.name("offset").number(each.offset()).endObject();
+        }
+        out.endArray();
+    }
+}

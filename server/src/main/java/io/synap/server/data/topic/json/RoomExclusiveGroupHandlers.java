@@ -1,0 +1,114 @@
+package io.synap.server.data.topic.json;
+
+import io.synap.server.data.topic.ExclusiveGroupService;
+import io.synap.engine.topic.ExclusiveGroupState;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.stream.group.ExclusiveGroupDelegate;
+import java.util.List;
+
+/** The exclusive groups that read rooms. Names of exclusive groups are unique in the server. Confined to one event loop. */
+public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate {
+    private static final List<String> SHARED_SETTINGS = List.of(
+            "from",
+            "lease_ms",
+            "max_deliveries",
+            "backoff_min_ms",
+            "backoff_max_ms",
+            "protects_events",
+            "dead_letters_max",
+            "pending_max");
+
+    private final TopicArgumentReader store;
+    private final ExclusiveGroupService groups;
+    private final NativeByteString room = new NativeByteString();
+    private final NativeByteString group = new NativeByteString();
+
+    RoomExclusiveGroupHandlers(TopicArgumentReader store) {
+        this.store = store;
+        this.groups = store.commands().groups();
+    }
+
+    @Override
+    public boolean has(NativeRange room, NativeRange group) {
+        ExclusiveGroupState state = groups.find(Bytes.of(group));
+        return state != null && reads(state, Bytes.of(room));
+    }
+
+    private static boolean reads(ExclusiveGroupState group, Bytes room) {
+        return group.source() == Source.ROOM && group.sourceName().equals(room);
+    }
+
+    @Override
+    public void put(CommandCall call, NativeRange room, NativeRange group) {
+        JsonObjectReader fields = call.payload();
+        for (String setting : SHARED_SETTINGS) {
+            if (fields.has(setting)) {
+                throw JsonObjectReader.invalid("'" + setting + "' is a setting of shared groups");
+            }
+        }
+        Bytes name = TopicArgumentReader.utf8(group, "group");
+        ExclusiveGroupState present = groups.find(name);
+        if (present == null) {
+            store.ensureLogCapacity(0);
+            groups.create(
+                    name,
+                    Source.ROOM,
+                    Bytes.of(room),
+                    0,
+                    ExclusiveGroupHandlers.strategy(fields),
+                    ExclusiveGroupHandlers.sessionMillis(fields));
+        } else {
+            requireSame(present, Bytes.of(room), fields);
+        }
+        call.created(present == null);
+        get(call, group);
+    }
+
+    private static void requireSame(ExclusiveGroupState present, Bytes room, JsonObjectReader fields) {
+        if (!reads(present, room)) {
+            throw new SynapException(
+                    ErrorCode.GROUP_EXISTS,
+                    "an exclusive group of that name reads something else; their names are unique in the server");
+        }
+        long session = present.sessionTimeoutMillis();
+        boolean sameStrategy = !fields.has("strategy") || ExclusiveGroupHandlers.strategy(fields) == present.strategy();
+        if (!sameStrategy || TopicArgumentReader.millis(fields, "session_timeout", session) != session) {
+            throw new SynapException(ErrorCode.GROUP_EXISTS, "the group has other settings, which cannot be changed");
+        }
+    }
+
+    @Override
+    public void get(CommandCall call, NativeRange group) {
+        ExclusiveGroupJsonWriter.ofRoom(
+                call.out(),
+                groups.get(Bytes.of(group)),
+                groups,
+                store.commands().access());
+    }
+
+    @Override
+    public void delete(NativeRange group) {
+        store.ensureLogCapacity(0);
+        groups.delete(Bytes.of(group));
+    }
+
+    /**
+     * Checks that the group reads the room, for routes whose path has both.
+     *
+     * @throws SynapException GROUP_NOT_FOUND
+     */
+    public void ensureGroup(CommandCall call) {
+        call.key(room, "room");
+        call.name(1, group, "group");
+        if (!has(room, group)) {
+            throw new SynapException(ErrorCode.GROUP_NOT_FOUND, "the room has no exclusive group of that name");
+        }
+    }
+}

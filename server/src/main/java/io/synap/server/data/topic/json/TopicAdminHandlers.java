@@ -1,0 +1,135 @@
+package io.synap.server.data.topic.json;
+
+import io.synap.server.data.topic.PartitionState;
+import io.synap.server.data.topic.TopicService;
+import io.synap.engine.topic.TopicState;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.event.RoomSettingsJson;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands {@code topic.*}. Confined to one event loop. */
+final class TopicAdminHandlers {
+    private static final int PARTITIONS_DEFAULT = 3;
+
+    private final TopicArgumentReader store;
+    private final TopicService commands;
+    private final TopicEventHandlers events;
+
+    TopicAdminHandlers(TopicArgumentReader store, TopicEventHandlers events) {
+        this.store = store;
+        this.events = events;
+        this.commands = store.commands();
+    }
+
+    void register(CommandRegistry registry) {
+        registry.add("topic.create", this::create)
+                .add("topic.delete", this::delete)
+                .add("topic.list", this::list)
+                .add("topic.stats", this::stats)
+                .add("topic.publish", call -> events.publish(call, true))
+                .add("topic.consume", call -> events.consume(call, true));
+    }
+
+    /** As {@code topic.publish}, but rejects unknown fields. */
+    void publish(CommandCall call) {
+        events.publish(call, false);
+    }
+
+    /** As {@code topic.consume}, but payloads are JSON values instead of arrays of bytes. */
+    void consume(CommandCall call) {
+        events.consume(call, false);
+    }
+
+    private void create(CommandCall call) {
+        Bytes topic = store.topic(call);
+        JsonObjectReader fields = call.payload();
+        int partitions = TopicArgumentReader.count(fields, "num_partitions", PARTITIONS_DEFAULT);
+        Settings settings = TopicSettingsParser.read(fields);
+        store.ensureLogCapacity(partitions);
+        commands.createTopic(topic, partitions, settings);
+        ResultEncoder out = call.out().beginObject().name("success").flag(true);
+        out.name("topic").text(TopicArgumentReader.shown(topic));
+        out.name("num_partitions").number(partitions);
+        // The hivellm/synap-compatible API expects this field; replication is a property of the server, not of a topic.
+        out.name("replication_factor").number(1).endObject();
+    }
+
+    private void delete(CommandCall call) {
+        Bytes topic = store.topic(call);
+        store.ensureLogCapacity(commands.readerCount(topic));
+        commands.deleteTopic(topic);
+        call.out().beginObject().name("success").flag(true);
+        call.out().name("deleted").text(TopicArgumentReader.shown(topic)).endObject();
+    }
+
+    private void list(CommandCall call) {
+        Bytes after = TopicArgumentReader.cursor(call.arguments());
+        BiConsumer<List<Bytes>, @Nullable String> reply =
+                (names, cursor) -> TopicListScatterGather.names(call, "topics", names, cursor);
+        if (commands.access().groups().servesAll()) {
+            List<Bytes> names =
+                    commands.topicNames(after, store.listMax(), call.allowed().filter());
+            reply.accept(names, TopicArgumentReader.cursorAfter(names, store.listMax()));
+        } else {
+            TopicListScatterGather.TOPICS.names(call, commands.access(), after, store.listMax(), reply);
+        }
+    }
+
+    void page(CommandCall call) {
+        int limit = store.limit(call.arguments());
+        Bytes after = TopicArgumentReader.cursor(call.arguments());
+        if (!commands.access().groups().servesAll()) {
+            TopicListScatterGather.TOPICS.page(call, commands.access(), after, limit);
+            return;
+        }
+        List<Bytes> names = commands.topicNames(after, limit, call.allowed().filter());
+        ResultEncoder out = ListPagination.begin(call);
+        for (Bytes name : names) {
+            TopicState topic = commands.findTopicByName(name);
+            if (topic != null) {
+                TopicListScatterGather.line(out, topic, commands.access());
+            }
+        }
+        TopicArgumentReader.endPage(out, names, limit);
+    }
+
+    private void stats(CommandCall call) {
+        TopicState topic = commands.topic(store.topic(call));
+        String shown = TopicArgumentReader.shown(topic.name());
+        ResultEncoder out = call.out().beginObject().name("topic").text(shown);
+        out.name("num_partitions").number(topic.partitions());
+        out.name("created_at").number(commands.access().toWall(topic.createdMillis()));
+        out.name("partitions").beginArray();
+        @Nullable PartitionState sample = null;
+        for (int partition = 0; partition < topic.partitions(); partition++) {
+            PartitionState state = commands.find(TopicService.room(topic.name(), partition));
+            out.beginObject().name("partition_id").number(partition);
+            out.name("topic").text(shown);
+            out.name("room").text(TopicArgumentReader.shown(TopicService.room(topic.name(), partition)));
+            writeMetrics(out, state);
+            out.endObject();
+            sample = sample == null ? state : sample;
+        }
+        out.endArray();
+        if (sample != null) {
+            RoomSettingsJson.write(out, sample.config());
+        }
+        out.endObject();
+    }
+
+    private static void writeMetrics(ResultEncoder out, @Nullable PartitionState state) {
+        out.name("message_count").any(state == null ? null : state.events());
+        out.name("total_bytes").any(state == null ? null : state.bytes());
+        out.name("min_offset").any(state == null ? null : state.firstOffset());
+        out.name("max_offset").any(state == null ? null : Math.max(0, state.nextOffset() - 1));
+        out.name("next_offset").any(state == null ? null : state.nextOffset());
+    }
+}

@@ -1,0 +1,201 @@
+package io.synap.server.data.topic.json;
+
+import io.synap.server.data.topic.TopicService;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.TopicOperation.PartitionOffset;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.Utf8;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the arguments of the commands on topics and exclusive groups. Confined to one event loop. */
+final class TopicArgumentReader {
+    private static final int LIST_DEFAULT = 100;
+
+    private final TopicService commands;
+    private final int listMax;
+    private final NativeByteString text = new NativeByteString();
+
+    /** @param listMax maximum number of names in one page */
+    TopicArgumentReader(TopicService commands, int listMax) {
+        this.commands = commands;
+        this.listMax = listMax;
+    }
+
+    TopicService commands() {
+        return commands;
+    }
+
+    Bytes topic(CommandCall call) {
+        return name(call, 0, "topic", "name");
+    }
+
+    Bytes group(CommandCall call) {
+        return name(call, 0, "group_id", "group", "name");
+    }
+
+    Bytes member(CommandCall call) {
+        return name(call, 1, "member_id", "member");
+    }
+
+    int partition(CommandCall call) {
+        return partition(call.number(1, "partition_id"));
+    }
+
+    private Bytes name(CommandCall call, int place, String... names) {
+        call.name(place, text, names);
+        Bytes found = utf8(text, names[0]);
+        if (place == 0) {
+            call.allowed().require(text);
+            call.setMetricSubject(text);
+        }
+        return found;
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT when the name is not UTF-8, which JSON requires */
+    static Bytes utf8(NativeRange name, String field) {
+        if (!Utf8.isValid(name.address(), name.length())) {
+            throw JsonObjectReader.invalid("field '" + field + "' is not UTF-8");
+        }
+        return Bytes.of(name);
+    }
+
+    /**
+     * Checks that the log has capacity for a command with this number of offsets or rooms.
+     *
+     * @throws LogFullException to repeat the command when it has
+     */
+    void ensureLogCapacity(int count) {
+        if (!commands.access().hasLogSpace(TopicService.bytesMax(count))) {
+            throw new LogFullException();
+        }
+    }
+
+    /** Milliseconds from {@code name_ms} or {@code name_secs}. */
+    static long millis(JsonObjectReader fields, String name, long otherwise) {
+        String inMillis = name + "_ms";
+        String inSeconds = name + "_secs";
+        if (fields.has(inMillis) && fields.has(inSeconds)) {
+            throw JsonObjectReader.invalid("'" + inMillis + "' and '" + inSeconds + "' exclude each other");
+        }
+        if (fields.has(inMillis)) {
+            return positive(fields, inMillis);
+        }
+        if (!fields.has(inSeconds)) {
+            return otherwise;
+        }
+        long seconds = positive(fields, inSeconds);
+        if (seconds > Long.MAX_VALUE / 1000) {
+            throw JsonObjectReader.invalid("field '" + inSeconds + "' is out of range");
+        }
+        return 1000 * seconds;
+    }
+
+    private static long positive(JsonObjectReader fields, String name) {
+        long value = fields.integer(name);
+        if (value <= 0) {
+            throw JsonObjectReader.invalid("field '" + name + "' must be positive");
+        }
+        return value;
+    }
+
+    /** A positive number; returns {@code otherwise} when the field is missing. */
+    static int count(JsonObjectReader fields, String name, int otherwise) {
+        if (!fields.has(name)) {
+            return otherwise;
+        }
+        long count = fields.integer(name);
+        if (count < 1 || count > Integer.MAX_VALUE) {
+            throw JsonObjectReader.invalid("field '" + name + "' is out of range");
+        }
+        return (int) count;
+    }
+
+    /** Reads {@code partition_id} and {@code offset}, or an array of them in {@code offsets}. */
+    List<PartitionOffset> offsets(JsonObjectReader fields) {
+        if (!fields.has("offsets")) {
+            return List.of(offset(fields));
+        }
+        if (fields.has("partition_id") || fields.has("offset")) {
+            throw JsonObjectReader.invalid("'offsets' excludes 'partition_id' and 'offset'");
+        }
+        JsonNode array = fields.array("offsets", commands.limits().partitionsMax());
+        List<PartitionOffset> offsets = new ArrayList<>(array.size());
+        for (JsonNode each : array) {
+            offsets.add(offset(fields.element("offsets", each)));
+        }
+        return offsets;
+    }
+
+    private static PartitionOffset offset(JsonObjectReader fields) {
+        return new PartitionOffset(partition(fields.integer("partition_id")), fields.integer("offset"));
+    }
+
+    /** Converts the number of a partition; -1 when no partition can have it. */
+    static int partition(long number) {
+        return number < 0 || number > Integer.MAX_VALUE ? -1 : (int) number;
+    }
+
+    /** Maximum number of names in the requested page. */
+    int limit(RequestParameters arguments) {
+        long limit = arguments.has("limit") ? arguments.integer("limit") : LIST_DEFAULT;
+        if (limit < 1 || limit > listMax) {
+            throw JsonObjectReader.invalid("'limit' must be 1 to " + listMax);
+        }
+        return (int) limit;
+    }
+
+    /** Maximum number of names in a list without an argument {@code limit}. */
+    int listMax() {
+        return listMax;
+    }
+
+    /** The last name of the previous page; null for the first page. */
+    static @Nullable Bytes cursor(RequestParameters arguments) {
+        String cursor = arguments.textOrNull("cursor");
+        if (cursor == null || cursor.isEmpty()) {
+            return null;
+        }
+        try {
+            return Bytes.of(Base64.getUrlDecoder().decode(cursor));
+        } catch (IllegalArgumentException wrong) {
+            throw new SynapException(ErrorCode.INVALID_CURSOR);
+        }
+    }
+
+    /** The cursor of the next page; null when this is the last one. */
+    static @Nullable String cursorAfter(List<Bytes> names, int limit) {
+        return names.size() < limit
+                ? null
+                : Base64.getUrlEncoder()
+                        .withoutPadding()
+                        .encodeToString(names.getLast().toArray());
+    }
+
+    /** Ends a page of names. */
+    static void endPage(ResultEncoder out, List<Bytes> names, int limit) {
+        ListPagination.end(out, limit, cursorAfter(names, limit));
+    }
+
+    /** @throws SynapException NO_PERMISSION if the client may not use the name in this command */
+    void require(CommandCall call, Bytes name) {
+        call.allowed().require(text.set(name.toArray()));
+    }
+
+    static String shown(Bytes name) {
+        return NameFormatter.of(name);
+    }
+}

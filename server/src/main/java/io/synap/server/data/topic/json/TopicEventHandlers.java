@@ -1,0 +1,148 @@
+package io.synap.server.data.topic.json;
+
+import io.synap.server.data.topic.TopicService;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.topic.TopicState;
+import io.synap.protocol.TopicPartitioner;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.event.PartitionEventCodec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Publishes events to topics and reads them. The events of one request are appended atomically. Confined to one event loop.
+ *
+ * <p>The key of an event determines its partition, see {@link TopicPartitioner}. Events without a key go to one partition per
+ * request, round robin.
+ */
+final class TopicEventHandlers {
+    private final TopicArgumentReader store;
+    private final TopicService commands;
+    private final PartitionEventCodec events;
+    private final NativeByteString key = new NativeByteString();
+    private int roundRobin;
+
+    /** @param roundRobin where round robin starts; a random number, so that event loops use different partitions */
+    TopicEventHandlers(TopicArgumentReader store, PartitionEventCodec events, int roundRobin) {
+        this.store = store;
+        this.commands = store.commands();
+        this.events = events;
+        this.roundRobin = roundRobin;
+    }
+
+    /** The command {@code topic.publish}: one event, or several in {@code events}. */
+    void publish(CommandCall call, boolean published) {
+        TopicState topic = commands.topic(store.topic(call));
+        JsonObjectReader fields = call.payload();
+        boolean one = !fields.has("events");
+        List<JsonObjectReader> all = one ? List.of(fields) : several(fields);
+        int[] partitions = partitions(topic, fields, all);
+        Map<Integer, List<JsonObjectReader>> byPartition = new TreeMap<>();
+        for (int i = 0; i < partitions.length; i++) {
+            byPartition
+                    .computeIfAbsent(partitions[i], none -> new ArrayList<>())
+                    .add(all.get(i));
+        }
+        commands.beginPublish();
+        String traceparent = call.traceparent();
+        byPartition.forEach((partition, of) -> {
+            var room = TopicService.room(topic.name(), partition);
+            var _ = commands.publishing(room, events.encode(room.toArray(), of, published, traceparent));
+        });
+        if (!commands.access().hasLogSpace(commands.publishBytes())) {
+            throw new LogFullException();
+        }
+        long[] first = commands.publish();
+        roundRobin++;
+        Map<Integer, Long> next = new TreeMap<>();
+        int place = 0;
+        for (int partition : byPartition.keySet()) {
+            next.put(partition, first[place++]);
+        }
+        write(call.out(), topic, partitions, next, one);
+    }
+
+    private List<JsonObjectReader> several(JsonObjectReader fields) {
+        JsonNode array = fields.array("events", events.batchMax());
+        if (array.isEmpty()) {
+            throw JsonObjectReader.invalid("field 'events' is empty");
+        }
+        List<JsonObjectReader> several = new ArrayList<>(array.size());
+        for (JsonNode each : array) {
+            several.add(fields.element("events", each));
+        }
+        return several;
+    }
+
+    private int[] partitions(TopicState topic, JsonObjectReader request, List<JsonObjectReader> given) {
+        int own = Math.floorMod(roundRobin, topic.partitions());
+        int[] partitions = new int[given.size()];
+        for (int i = 0; i < partitions.length; i++) {
+            JsonObjectReader event = given.get(i);
+            boolean inherits = request.has("partition_id") && !event.has("partition_id");
+            partitions[i] = partition(topic, inherits ? request : event, own);
+        }
+        return partitions;
+    }
+
+    private int partition(TopicState topic, JsonObjectReader event, int otherwise) {
+        if (event.has("partition_id")) {
+            int wanted = TopicArgumentReader.partition(event.integer("partition_id"));
+            if (wanted < 0 || wanted >= topic.partitions()) {
+                throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
+            }
+            return wanted;
+        }
+        if (!event.textIfPresent("key", key)) {
+            return otherwise;
+        }
+        return TopicPartitioner.partitionOf(key.address(), key.length(), topic.partitions());
+    }
+
+    private static void write(
+            ResultEncoder out, TopicState topic, int[] partitions, Map<Integer, Long> next, boolean one) {
+        out.beginObject();
+        if (one) {
+            result(out, partitions[0], next);
+        } else {
+            out.name("results").beginArray();
+            for (int partition : partitions) {
+                out.beginObject();
+                result(out, partition, next);
+                out.endObject();
+            }
+            out.endArray();
+        }
+        out.name("topic").text(TopicArgumentReader.shown(topic.name())).endObject();
+    }
+
+    private static void result(ResultEncoder out, int partition, Map<Integer, Long> next) {
+        long offset = next.merge(partition, 1L, Long::sum) - 1;
+        out.name("partition_id").number(partition).name("offset").number(offset);
+    }
+
+    /** The command {@code topic.consume}: a page of a partition's events. */
+    void consume(CommandCall call, boolean octets) {
+        TopicState topic = commands.topic(store.topic(call));
+        int partition = store.partition(call);
+        var state = commands.partition(topic, partition);
+        var arguments = call.arguments();
+        long from = arguments.integer("from_offset", state.firstOffset());
+        long wait = arguments.integer("wait_ms", 0);
+        byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
+        events.answer(
+                call,
+                new PartitionEventCodec.Partition(TopicArgumentReader.shown(topic.name()), partition, room),
+                from,
+                wait,
+                octets);
+    }
+}

@@ -1,0 +1,55 @@
+package io.synap.server.data.topic.json;
+
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.data.stream.event.RoomSettingsJson;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses the settings of a topic's partitions: those of rooms, see {@link RoomSettingsJson}, or {@code retention_policy:
+ * {type: "Time" | "Size" | "Messages" | "Combined" | "Infinite", retention_secs, max_bytes, max_messages}} of the
+ * hivellm/synap-compatible API. Stateless.
+ */
+final class TopicSettingsParser {
+    private static final long MILLIS = 1000;
+
+    private TopicSettingsParser() {}
+
+    static Settings read(JsonObjectReader fields) {
+        if (!fields.has("retention_policy")) {
+            return RoomSettingsJson.read(fields);
+        }
+        if (fields.has("retention")) {
+            throw JsonObjectReader.invalid("'retention' and 'retention_policy' exclude each other");
+        }
+        JsonObjectReader policy = fields.object("retention_policy");
+        String type = policy.text("type").toLowerCase(Locale.ROOT);
+        boolean combined = type.equals("combined");
+        switch (type) {
+            case "combined", "time", "size", "messages", "infinite" -> {}
+            default -> throw JsonObjectReader.invalid("'type' must be Time, Size, Messages, Combined or Infinite");
+        }
+        Long seconds = combined || type.equals("time") ? limit(policy, "retention_secs") : null;
+        if (seconds != null && seconds > Long.MAX_VALUE / MILLIS) {
+            throw JsonObjectReader.invalid("field 'retention_secs' is out of range");
+        }
+        return new Settings(
+                combined || type.equals("messages") ? limit(policy, "max_messages") : null,
+                combined || type.equals("size") ? limit(policy, "max_bytes") : null,
+                seconds == null ? null : MILLIS * seconds,
+                RoomSettingsJson.compacted(fields));
+    }
+
+    private static @Nullable Long limit(JsonObjectReader policy, String name) {
+        var value = policy.find(name);
+        if (value == null || value.isNull()) {
+            return null;
+        }
+        long limit = policy.integer(name);
+        if (limit < 0) {
+            throw JsonObjectReader.invalid("field '" + name + "' must not be negative");
+        }
+        return limit;
+    }
+}
