@@ -14,8 +14,8 @@ import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
 import io.synap.server.data.queue.QueueLimits;
-import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.lifecycle.extension.LogAnalysisService;
 

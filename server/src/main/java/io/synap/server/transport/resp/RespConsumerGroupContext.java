@@ -8,8 +8,8 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.server.data.stream.group.DeliveryCopyBuffer;
 import io.synap.server.data.stream.SharedGroupService;
+import io.synap.server.data.stream.group.DeliveryCopyBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** The shared state of consumer group commands. Confined to one event loop. */

@@ -4,10 +4,10 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
-import io.synap.server.data.stream.group.DeliveryCopyBuffer;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.SharedGroupDeliveryService.Claim;
 import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.group.DeliveryCopyBuffer;
 import java.util.ArrayList;
 import java.util.List;
 

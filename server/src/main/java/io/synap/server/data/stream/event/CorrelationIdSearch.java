@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.stream.StreamRoom;
@@ -14,6 +13,7 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.data.stream.StreamIdCodec;
-import io.synap.server.data.stream.StreamService;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -14,6 +12,8 @@ import io.synap.server.core.tracing.Tracing;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ValueJson;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.StreamService;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Map;

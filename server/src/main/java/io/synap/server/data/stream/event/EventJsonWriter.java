@@ -1,7 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.data.stream.EventCopyBuffer;
-import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.engine.stream.EventFieldCursor;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EventFields;
@@ -10,6 +8,8 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
 import io.synap.server.core.value.ValueJson;
+import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamIdCodec;
 
 /**
  * Writes events as JSON. Confined to one event loop.

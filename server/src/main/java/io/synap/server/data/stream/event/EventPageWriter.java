@@ -1,9 +1,9 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.EventCopyBuffer;
 
 /**
  * Writes a page of a room's events in slices. A page that reaches its maximum size ends early. Events that are removed while

@@ -1,12 +1,12 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.data.stream.StreamIdCodec;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.StreamIdCodec;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

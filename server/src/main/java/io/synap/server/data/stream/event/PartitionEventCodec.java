@@ -1,8 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.data.stream.EventCopyBuffer;
-import io.synap.server.data.stream.StreamLimits;
-import io.synap.server.data.stream.StreamService;
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.operation.EventFields;
 import io.synap.server.core.command.FieldSchema;
@@ -10,6 +7,9 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.topic.TopicService;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.engine.stream.RoomGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
@@ -8,6 +7,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.StreamIdCodec;
 import org.jspecify.annotations.Nullable;
 
 /**

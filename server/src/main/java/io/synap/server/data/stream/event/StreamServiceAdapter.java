@@ -1,8 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.data.stream.EventCopyBuffer;
-import io.synap.server.data.stream.StreamLimits;
-import io.synap.server.data.stream.StreamService;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamRoom;
@@ -23,6 +20,9 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
+import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.topic.TopicService;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,5 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.server.data.stream.event.EventPageStart;
-import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.engine.stream.RoomGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.protocol.error.ErrorCode;
@@ -14,6 +12,8 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.event.EventPageStart;
+import io.synap.server.data.stream.event.RoomIdentity;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.stream.GroupEventDelivery;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.data.stream.EventCopyBuffer;
 
 /**
  * Copies of a group's deliveries, so that a reply can be written after the shard is unlocked. Confined to one event loop,

@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.server.data.stream.StreamDeadLetterService;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.retry.RedriveJob;
@@ -20,6 +19,7 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.completion.OperationRequester;
 import io.synap.server.data.completion.RedriveStartListener;
+import io.synap.server.data.stream.StreamDeadLetterService;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,5 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.server.data.stream.StreamIdCodec;
-import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.engine.stream.DeliveryFailureHistory;
 import io.synap.engine.stream.GroupConsumer;
 import io.synap.engine.stream.PendingEntry;
@@ -10,6 +8,8 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.event.RoomIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,5 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.server.data.stream.SharedGroupDeliveryService;
-import io.synap.server.data.stream.event.RoomIdentity;
-import io.synap.server.data.stream.event.StreamServiceAdapter;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
@@ -14,7 +11,10 @@ import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,5 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.server.data.stream.SharedGroupService;
-import io.synap.server.data.stream.event.StreamServiceAdapter;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.protocol.HashSlots;
@@ -10,6 +8,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.node.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.stream.SharedGroupService;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

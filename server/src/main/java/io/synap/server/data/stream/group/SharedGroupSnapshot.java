@@ -1,13 +1,13 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.server.data.stream.StreamIdCodec;
-import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.engine.stream.ConsumerGroupCounters;
 import io.synap.engine.stream.GroupConsumer;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.event.RoomIdentity;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

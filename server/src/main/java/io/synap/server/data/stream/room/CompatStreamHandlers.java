@@ -1,13 +1,5 @@
 package io.synap.server.data.stream.room;
 
-import io.synap.server.data.stream.RoomSubscriberCounts;
-import io.synap.server.data.stream.event.EventPageLongPoll;
-import io.synap.server.data.stream.event.EventPageStart;
-import io.synap.server.data.stream.event.JsonEventAppender;
-import io.synap.server.data.stream.event.RoomIdentity;
-import io.synap.server.data.stream.event.RoomSettingsJson;
-import io.synap.server.data.stream.event.StreamServiceAdapter;
-import io.synap.server.data.stream.subscription.RoomSubscriptionSource;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
@@ -16,7 +8,15 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import io.synap.server.data.stream.event.EventPageLongPoll;
+import io.synap.server.data.stream.event.EventPageStart;
+import io.synap.server.data.stream.event.JsonEventAppender;
+import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.RoomSettingsJson;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
+import io.synap.server.data.stream.subscription.RoomSubscriptionSource;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,5 @@
 package io.synap.server.data.stream.room;
 
-import io.synap.server.data.stream.StreamIdCodec;
-import io.synap.server.data.stream.event.RoomSettingsJson;
-import io.synap.server.data.stream.event.StreamServiceAdapter;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.server.core.dispatch.CommandCall;
@@ -12,6 +9,9 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.event.RoomSettingsJson;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
 
 /** Handles the commands that list, show, configure and trim rooms, in the form of REST. Confined to one event loop. */
 final class RoomAdminHandlers {

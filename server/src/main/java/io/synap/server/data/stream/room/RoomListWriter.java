@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.room;
 
-import io.synap.server.data.stream.event.RoomStatsSnapshot;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -11,6 +10,7 @@ import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.event.RoomStatsSnapshot;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

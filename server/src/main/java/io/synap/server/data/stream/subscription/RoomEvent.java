@@ -1,11 +1,11 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.EventCopyBuffer;
-import io.synap.server.data.stream.event.EventJsonWriter;
-import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.event.EventJsonWriter;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import io.synap.server.data.stream.event.RoomIdentity;
 
 /** {@code event}: an event of a room in the form of {@link EventJsonWriter}. Confined to one event loop. */
 final class RoomEvent extends SubscriptionEvent {

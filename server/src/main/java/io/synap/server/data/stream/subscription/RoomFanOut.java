@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.event.RoomIdentity;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.operation.Bytes;
@@ -8,6 +7,7 @@ import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.node.ShardNotServedException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
+import io.synap.server.data.stream.event.RoomIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

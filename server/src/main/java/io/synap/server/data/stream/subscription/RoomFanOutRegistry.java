@@ -1,10 +1,10 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.StreamService;
-import io.synap.server.data.stream.event.RoomIdentity;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.node.BlockedClientRegistry;
+import io.synap.server.data.stream.StreamService;
+import io.synap.server.data.stream.event.RoomIdentity;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,11 +1,11 @@
 package io.synap.server.data.stream.subscription;
 
+import io.synap.engine.stream.StreamRoom;
+import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.EventJsonWriter;
 import io.synap.server.data.stream.event.RoomIdentity;
-import io.synap.engine.stream.StreamRoom;
-import io.synap.server.core.value.NativeByteString;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,5 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.RoomSubscriberCounts;
-import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -11,7 +9,9 @@ import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.presence.PresenceSubscription;
+import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import io.synap.server.data.stream.event.RoomIdentity;
 import org.jspecify.annotations.Nullable;
 
 /**

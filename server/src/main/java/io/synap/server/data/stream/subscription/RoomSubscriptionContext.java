@@ -1,9 +1,9 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.data.presence.PresenceService;
+import io.synap.server.data.stream.RoomSubscriberCounts;
 import java.util.function.Function;
 
 /**

@@ -1,8 +1,5 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.event.EventPageStart;
-import io.synap.server.data.stream.event.RoomIdentity;
-import io.synap.server.data.stream.event.StreamServiceAdapter;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.dispatch.CommandCall;
@@ -19,6 +16,9 @@ import io.synap.server.data.presence.PresenceFanOutRegistry;
 import io.synap.server.data.presence.PresenceJoinRequest;
 import io.synap.server.data.presence.PresenceSubscription;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
+import io.synap.server.data.stream.event.EventPageStart;
+import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,8 @@ public final class RoomSubscriptionSource {
     private final PresenceFanOutRegistry presence;
     private final NativeByteString subscriber = new NativeByteString();
 
-    public RoomSubscriptionSource(StreamServiceAdapter store, RoomSubscriptionContext live, PresenceFanOutRegistry presence) {
+    public RoomSubscriptionSource(
+            StreamServiceAdapter store, RoomSubscriptionContext live, PresenceFanOutRegistry presence) {
         this.store = store;
         this.tails = new RoomFanOutRegistry(store.commands());
         this.live = live;

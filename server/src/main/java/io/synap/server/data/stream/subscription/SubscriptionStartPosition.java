@@ -1,11 +1,11 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.event.EventPageStart;
-import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
+import io.synap.server.data.stream.event.EventPageStart;
+import io.synap.server.data.stream.event.RoomIdentity;
 import org.jspecify.annotations.Nullable;
 
 /**

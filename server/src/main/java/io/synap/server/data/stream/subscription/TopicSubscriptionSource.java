@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.event.RoomIdentity;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.topic.TopicState;
@@ -15,6 +14,7 @@ import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
 import java.util.List;

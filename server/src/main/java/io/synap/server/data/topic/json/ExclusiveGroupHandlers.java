@@ -1,7 +1,5 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.server.data.topic.ExclusiveGroupService;
-import io.synap.server.data.topic.PartitionState;
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.ExclusiveGroupState.MemberState;
 import io.synap.protocol.error.ErrorCode;
@@ -17,6 +15,8 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.topic.ExclusiveGroupService;
+import io.synap.server.data.topic.PartitionState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

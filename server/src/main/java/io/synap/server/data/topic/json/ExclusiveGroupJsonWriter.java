@@ -1,7 +1,5 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.server.data.topic.ExclusiveGroupService;
-import io.synap.server.data.topic.PartitionState;
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.ExclusiveGroupState.MemberState;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
@@ -9,6 +7,8 @@ import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.topic.ExclusiveGroupService;
+import io.synap.server.data.topic.PartitionState;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

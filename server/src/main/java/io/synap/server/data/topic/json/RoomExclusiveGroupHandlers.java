@@ -1,6 +1,5 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.server.data.topic.ExclusiveGroupService;
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -11,6 +10,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.group.ExclusiveGroupDelegate;
+import io.synap.server.data.topic.ExclusiveGroupService;
 import java.util.List;
 
 /** The exclusive groups that read rooms. Names of exclusive groups are unique in the server. Confined to one event loop. */

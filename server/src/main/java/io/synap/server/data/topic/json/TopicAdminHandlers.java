@@ -1,7 +1,5 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.server.data.topic.PartitionState;
-import io.synap.server.data.topic.TopicService;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Settings;
@@ -11,6 +9,8 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.event.RoomSettingsJson;
+import io.synap.server.data.topic.PartitionState;
+import io.synap.server.data.topic.TopicService;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;

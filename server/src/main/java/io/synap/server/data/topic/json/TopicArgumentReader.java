@@ -1,6 +1,5 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.server.data.topic.TopicService;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -16,6 +15,7 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
+import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.server.data.topic.TopicService;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.TopicPartitioner;
@@ -12,6 +11,7 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.event.PartitionEventCodec;
+import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

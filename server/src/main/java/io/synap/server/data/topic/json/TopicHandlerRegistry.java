@@ -1,10 +1,10 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.server.data.topic.TopicService;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.data.stream.event.PartitionEventCodec;
+import io.synap.server.data.topic.TopicService;
 import java.util.random.RandomGenerator;
 
 /** Registers the handlers for topics and exclusive consumer groups. Confined to one event loop. */

@@ -1,9 +1,5 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.server.data.stream.RoomSubscriberCounts;
-import io.synap.server.data.stream.StreamLimits;
-import io.synap.server.data.stream.StreamService;
-import io.synap.server.data.stream.event.StreamServiceAdapter;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.netty.util.concurrent.DefaultEventExecutor;
@@ -35,6 +31,10 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.presence.PresenceFanOutRegistry;
 import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceService;
+import io.synap.server.data.stream.RoomSubscriberCounts;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.StreamService;
+import io.synap.server.data.stream.event.StreamServiceAdapter;
 import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.data.topic.TopicService;
 import java.io.IOException;
