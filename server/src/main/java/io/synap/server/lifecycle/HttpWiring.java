@@ -52,7 +52,7 @@ import io.synap.server.transport.http.TrustedProxies;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
 import io.synap.server.transport.mcp.McpRoutes;
 import io.synap.server.transport.mcp.McpSettings;
-import io.synap.server.transport.resp.RespClientIdentity;
+import io.synap.server.transport.resp.RespClientListEntry;
 import io.synap.server.transport.resp.RespServer;
 import io.synap.server.transport.sse.SseLimits;
 import io.synap.server.transport.sse.SseMetricsRecorder;
@@ -425,7 +425,7 @@ final class HttpWiring implements ServerAdmin {
     @Override
     public List<Map<String, Object>> clients() {
         List<Map<String, Object>> clients = new ArrayList<>();
-        for (RespClientIdentity each : resp.clients(System.currentTimeMillis())) {
+        for (RespClientListEntry each : resp.clients(System.currentTimeMillis())) {
             clients.add(facts(
                     "protocol", "resp",
                     "id", each.id(),

@@ -14,12 +14,15 @@ import io.synap.server.core.metrics.KvStatusLabel;
 import io.synap.server.core.metrics.ProcessMetrics;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ConnectionLimit;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.script.ScriptLimits;
 import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.lifecycle.family.RespCommandFamilies;
 import io.synap.server.transport.resp.RespAdminOperations;
 import io.synap.server.transport.resp.RespDynamicSettings;
-import io.synap.server.transport.resp.RespServer;
 import io.synap.server.transport.resp.RespSettings;
+import io.synap.server.transport.resp.SharedScriptState;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
@@ -75,15 +78,15 @@ final class RespWiring implements RespAdminOperations {
                 config.resp().pubsubBufferBytesMax(),
                 DirectMemory.of(config).respBytes(),
                 HELD_BATCHES_MAX,
-                streams(config),
-                QueueWiring.limits(config));
+                streams(config).eventBytesMax());
     }
 
-    /** Applies the settings of scripts, and later changes of the settings that can change. */
-    static void follow(RespServer server, SynapConfig config, LiveSettings live) {
-        ScriptsConfig scripts = config.scripts();
-        server.change(new ScriptLimits(scripts.timeMillisMax(), scripts.loopTimeMillisMax(), scripts.memoryBytesMax()));
-        live.onChange(changed -> server.change(tuning(changed.resp())));
+    /** The command families, whose administrative commands use this object. */
+    RespCommandFamilies families(SynapConfig config, DataNode node, PubSubService pubSub) {
+        ScriptsConfig limits = config.scripts();
+        SharedScriptState scripts = new SharedScriptState(node);
+        scripts.limit(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
+        return new RespCommandFamilies(streams(config), QueueWiring.limits(config), pubSub, scripts, this);
     }
 
     /** The limits of rooms, on every transport. */

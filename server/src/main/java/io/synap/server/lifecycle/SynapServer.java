@@ -25,6 +25,7 @@ import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.lifecycle.family.RespCommandFamilies;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.resp.RespServer;
@@ -235,6 +236,8 @@ public final class SynapServer {
                 ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
         replication = copies;
         telemetry.add(new ReplicationMetrics(copies));
+        RespCommandFamilies families =
+                new RespWiring(live, operations, telemetry, opened, copies).families(config, storage.node(), pubSub);
         // Other transports use its handlers, also if its port is off.
         RespServer edge = new RespServer(
                 vertx,
@@ -243,10 +246,9 @@ public final class SynapServer {
                 config.tls().resp() ? tls.peers() : PeerTls.NONE,
                 storage.node(),
                 control,
-                pubSub,
-                new RespWiring(live, operations, telemetry, opened, copies),
+                families,
                 () -> new RespMetricsWiring(telemetry, tracing.tracing()));
-        RespWiring.follow(edge, config, live);
+        live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
         ClusterSettings settings = new ClusterSettings(storage.node(), live);
         resp = edge;
         if (config.resp().enabled()) {
@@ -270,7 +272,13 @@ public final class SynapServer {
         copies.start();
         if (group != null) {
             var all = new ShardGroupWiring(
-                    config, opened, pubSub, events, rooms.completions(), settings, edge.libraries());
+                    config,
+                    opened,
+                    pubSub,
+                    events,
+                    rooms.completions(),
+                    settings,
+                    families.scripts().libraries());
             membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
         }
         tls.watch();

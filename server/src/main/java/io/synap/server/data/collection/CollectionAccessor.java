@@ -9,6 +9,8 @@ import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandHandler;
 import java.util.random.RandomGenerator;
 
 /** Reads and writes the collections that the arguments of a command name. Confined to one event loop, whose handlers share it. */
@@ -33,7 +35,7 @@ public final class CollectionAccessor {
     }
 
     /** The shards of the keys between two arguments, inclusive, for {@link ShardAccessor#begin}. It checks the client's rights on them. */
-    public static long shards(RespCommandRequest request, int first, int last) {
+    public static long shards(RespCommandContext request, int first, int last) {
         long shards = 0;
         for (int i = first; i <= last; i++) {
             shards |= 1L << HashSlots.shardOf(request.key(i), request.length(i));
@@ -42,7 +44,7 @@ public final class CollectionAccessor {
     }
 
     /** A handler that runs in a shard transaction with the keys from the first argument to this one. */
-    public static RespCollectionCommands.Handler locked(int lastKey, RespCollectionCommands.Handler handler) {
+    public static RespCommandHandler locked(int lastKey, RespCommandHandler handler) {
         return request -> {
             request.access().begin(shards(request, 1, lastKey));
             try {
@@ -57,7 +59,7 @@ public final class CollectionAccessor {
      * For commands that log stored data and not only their arguments; call it before the shard transaction. If it
      * returns false the handler must return, and is called again.
      */
-    public static boolean hasLogSpace(RespCommandRequest request) {
+    public static boolean hasLogSpace(RespCommandContext request) {
         return request.hasLogSpace(LARGE_RECORD_BYTES);
     }
 
@@ -67,22 +69,22 @@ public final class CollectionAccessor {
      *
      * @throws SynapException WRONG_TYPE
      */
-    public CollectionCursor open(RespCommandRequest request, int key, ValueType type) {
+    public CollectionCursor open(RespCommandContext request, int key, ValueType type) {
         return open(request, key, request.access().findLocked(request.key(key), request.length(key), type));
     }
 
-    /** As {@link #open(RespCommandRequest, int, ValueType)}, for the entry of a collection, or 0. */
-    public CollectionCursor open(RespCommandRequest request, int key, long entry) {
+    /** As {@link #open(RespCommandContext, int, ValueType)}, for the entry of a collection, or 0. */
+    public CollectionCursor open(RespCommandContext request, int key, long entry) {
         return openAt(request.access(), HashSlots.shardOf(request.address(key), request.length(key)), entry);
     }
 
-    /** As {@link #open(RespCommandRequest, int, long)}, for an entry of this shard. */
+    /** As {@link #open(RespCommandContext, int, long)}, for an entry of this shard. */
     public CollectionCursor openAt(ShardAccessor access, int shard, long entry) {
         return items.open(access.shard(shard), entry, access.now());
     }
 
-    /** As {@link #open(RespCommandRequest, int, ValueType)}, for a command that only reads: an absent key counts as a miss. */
-    public CollectionCursor read(RespCommandRequest request, int key, ValueType type) {
+    /** As {@link #open(RespCommandContext, int, ValueType)}, for a command that only reads: an absent key counts as a miss. */
+    public CollectionCursor read(RespCommandContext request, int key, ValueType type) {
         long entry = request.access().findLocked(request.key(key), request.length(key), type);
         if (entry == 0) {
             request.missed();
@@ -92,7 +94,7 @@ public final class CollectionAccessor {
     }
 
     /** Adds the arguments from this one on as members to the operation that has been started, and ends it. */
-    public long members(RespCommandRequest request, int first) {
+    public long members(RespCommandContext request, int first) {
         for (int i = first; i < request.count(); i++) {
             writer.member(request.address(i), request.length(i));
         }
@@ -100,13 +102,13 @@ public final class CollectionAccessor {
     }
 
     /** Executes {@code key member…}: removes the members, and replies with how many there were. */
-    public void remove(RespCommandRequest request, ValueType type, KeyspaceEventType event) {
+    public void remove(RespCommandContext request, ValueType type, KeyspaceEventType event) {
         writer.remove(type, request.key(1), request.length(1));
         request.reply().integer(write(request, event, members(request, 2)).number());
     }
 
     /** Moves to the field or member in an argument; false if it is absent. */
-    public static boolean find(RespCommandRequest request, CollectionCursor items, int member) {
+    public static boolean find(RespCommandContext request, CollectionCursor items, int member) {
         return items.find(request.address(member), request.length(member));
     }
 
@@ -115,7 +117,7 @@ public final class CollectionAccessor {
      *
      * @throws SynapException if it is rejected
      */
-    public static OperationOutcome write(RespCommandRequest request, KeyspaceEventType event, long operation) {
+    public static OperationOutcome write(RespCommandContext request, KeyspaceEventType event, long operation) {
         request.event(event);
         OperationOutcome outcome = request.access().write(operation, ShardAccessor.noSink());
         ErrorCode rejection = outcome.rejection();

@@ -1,6 +1,7 @@
 package io.synap.server.data.collection;
 
 import io.synap.engine.kv.CollectionCursor;
+import io.synap.server.transport.resp.RespReplyEncoder;
 
 /** Writes the item at a cursor to a reply. */
 @FunctionalInterface
@@ -12,5 +13,5 @@ public interface ItemReplyFormat {
         VALUE.write(item, reply);
     };
 
-    void write(CollectionCursor item, RespReplyWriter reply);
+    void write(CollectionCursor item, RespReplyEncoder reply);
 }

@@ -6,6 +6,7 @@ import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.transport.resp.RespCommandContext;
 
 /**
  * An operation whose items come from stored data, so that no request limits its size. Confined to its command, which must close it.
@@ -23,7 +24,7 @@ public final class LargeOperationBuilder implements AutoCloseable {
     private long used;
 
     /** @param writer has started the operation */
-    public LargeOperationBuilder(RespCommandRequest request, CollectionOperationWriter writer) {
+    public LargeOperationBuilder(RespCommandContext request, CollectionOperationWriter writer) {
         this.limit = request.access().transactionLimit();
         this.writer = writer;
     }

@@ -4,6 +4,7 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.BlockedClientRegistry;
+import io.synap.server.transport.resp.RespCommandContext;
 
 /** Commands that pop from the first of several lists or sorted sets, and can wait for one. Stateless. */
 public final class MultiKeyPop {
@@ -24,7 +25,7 @@ public final class MultiKeyPop {
      */
     public record Several(int firstKey, int lastKey, boolean isFirst, long count) {
         /** Reads {@code numkeys key… first|last [COUNT count]} from an argument on. */
-        public static Several parse(RespCommandRequest request, int at, String first, String last) {
+        public static Several parse(RespCommandContext request, int at, String first, String last) {
             long keys = CollectionArgumentParser.numberOfKeys(request, at);
             if (keys >= request.count() - at - 1) {
                 throw CollectionArgumentParser.syntax();
@@ -52,7 +53,7 @@ public final class MultiKeyPop {
      */
     public static void execute(
             CollectionAccessor keys,
-            RespCommandRequest request,
+            RespCommandContext request,
             ValueType type,
             int first,
             int last,
@@ -78,13 +79,13 @@ public final class MultiKeyPop {
     }
 
     /** Begins an array whose first element is the key in an argument. */
-    public static void beginReply(RespCommandRequest request, int elements, int key) {
+    public static void beginReply(RespCommandContext request, int elements, int key) {
         request.reply().array(elements);
         request.reply().bulk(request.address(key), request.length(key));
     }
 
     /** The entry of a key to pop from, or 0. A command that waits ignores other types, and keys for which others have waited longer. */
-    static long find(RespCommandRequest request, ValueType type, int firstKey, int key) {
+    static long find(RespCommandContext request, ValueType type, int firstKey, int key) {
         BlockedClientRegistry.Waiter waiter = request.waiter();
         if (waiter == null) {
             return request.access().findLocked(request.key(key), request.length(key), type);

@@ -6,6 +6,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeHeap;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import java.security.SecureRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -170,7 +172,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     }
 
     /** Ends a reply with all members, and closes this. */
-    public void stream(RespCommandRequest request, Format format) {
+    public void stream(RespCommandContext request, Format format) {
         Rest rest = new Rest(this, format);
         if (end > RangeReplyWriter.LOCKED_BYTES_MAX) {
             request.stream(rest);
@@ -182,7 +184,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     /** Writes a member to a reply. */
     @FunctionalInterface
     public interface Format {
-        void write(RespReplyWriter reply, long address, int length);
+        void write(RespReplyEncoder reply, long address, int length);
     }
 
     private static final class Rest implements StreamedReplyElements {
@@ -198,7 +200,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         }
 
         @Override
-        public boolean writeNext(RespReplyWriter reply) {
+        public boolean writeNext(RespReplyEncoder reply) {
             if (written == members.size) {
                 return false;
             }

@@ -1,6 +1,8 @@
 package io.synap.server.data.collection;
 
 import io.synap.engine.kv.CollectionCursor;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespReplyEncoder;
 
 /** Replies with many items of a collection. Stateless. */
 public final class RangeReplyWriter {
@@ -27,13 +29,13 @@ public final class RangeReplyWriter {
      * collection may be changed afterwards.
      */
     public static void reply(
-            RespCommandRequest request,
+            RespCommandContext request,
             CollectionCursor items,
             long rank,
             long count,
             boolean backwards,
             ItemReplyFormat format) {
-        RespReplyWriter reply = request.reply();
+        RespReplyEncoder reply = request.reply();
         long bytesMax = reply.bytes() + LOCKED_BYTES_MAX;
         boolean more = count > 0 && items.seek(rank);
         for (long written = 0; more; ) {
@@ -48,7 +50,7 @@ public final class RangeReplyWriter {
     }
 
     /** As {@link #reply}, for all items. */
-    public static void replyAll(RespCommandRequest request, CollectionCursor items, ItemReplyFormat format) {
+    public static void replyAll(RespCommandContext request, CollectionCursor items, ItemReplyFormat format) {
         reply(request, items, 0, items.size(), false, format);
     }
 
@@ -68,7 +70,7 @@ public final class RangeReplyWriter {
         }
 
         @Override
-        public boolean writeNext(RespReplyWriter reply) {
+        public boolean writeNext(RespReplyEncoder reply) {
             if (!more) {
                 return false;
             }

@@ -6,6 +6,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.Glob;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import org.jspecify.annotations.Nullable;
 
 /** HSCAN, SSCAN and ZSCAN. Confined to one event loop; an instance is one command. */
@@ -30,7 +32,7 @@ public final class RespCollectionScanCommand {
      * @param pair writes the two elements of a pair
      */
     public static void execute(
-            CollectionAccessor keys, RespCommandRequest request, ValueType type, String option, ItemReplyFormat pair) {
+            CollectionAccessor keys, RespCommandContext request, ValueType type, String option, ItemReplyFormat pair) {
         long cursor = cursor(request.text(2));
         RespCollectionScanCommand scan = new RespCollectionScanCommand(keys.read(request, 1, type));
         if (scan.items.size() > 0) {
@@ -48,7 +50,7 @@ public final class RespCollectionScanCommand {
         }
     }
 
-    private void parse(RespCommandRequest request, String option) {
+    private void parse(RespCommandContext request, String option) {
         pairs = !option.isEmpty();
         for (int i = 3; i < request.count(); i++) {
             boolean more = i + 1 < request.count();
@@ -69,7 +71,7 @@ public final class RespCollectionScanCommand {
     }
 
     /** The reply begins with the number of items, so they are visited twice. */
-    private void reply(RespReplyWriter reply, long cursor, ItemReplyFormat format) {
+    private void reply(RespReplyEncoder reply, long cursor, ItemReplyFormat format) {
         long next = items.scan(cursor, count, () -> matched += matches() ? 1 : 0);
         reply.array(2);
         reply.bulk(Long.toUnsignedString(next));

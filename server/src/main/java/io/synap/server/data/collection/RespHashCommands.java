@@ -13,6 +13,8 @@ import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
 import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +29,7 @@ final class RespHashCommands {
         this.keys = keys;
     }
 
-    void register(RespCollectionCommands.Table table) {
+    void register(RespCommandTable table) {
         table.add("HSET", request -> request.reply().integer(set(request, 0)));
         table.add("HSETNX", request -> request.reply().integer(set(request, CollectionOperationWriter.IF_ABSENT)));
         table.add("HMSET", request -> {
@@ -61,11 +63,11 @@ final class RespHashCommands {
                                 keys, request, HASH, "NOVALUES", ItemReplyFormat.FIELD_AND_VALUE)));
     }
 
-    private CollectionCursor read(RespCommandRequest request) {
+    private CollectionCursor read(RespCommandContext request) {
         return keys.read(request, 1, HASH);
     }
 
-    private long set(RespCommandRequest request, int options) {
+    private long set(RespCommandContext request, int options) {
         if (request.count() % 2 != 0) {
             throw request.arity();
         }
@@ -74,7 +76,7 @@ final class RespHashCommands {
     }
 
     /** Adds the fields and values from an argument on, and ends the operation. */
-    static long pairs(RespCommandRequest request, int first, CollectionOperationWriter writer) {
+    static long pairs(RespCommandContext request, int first, CollectionOperationWriter writer) {
         for (int i = first; i < request.count(); i += 2) {
             writer.member(request.address(i), request.length(i)).value(request.address(i + 1), request.length(i + 1));
         }
@@ -82,7 +84,7 @@ final class RespHashCommands {
     }
 
     /** Writes the value of the field in an argument, or null. */
-    private static void value(RespCommandRequest request, CollectionCursor hash, int field) {
+    private static void value(RespCommandContext request, CollectionCursor hash, int field) {
         if (find(request, hash, field)) {
             ItemReplyFormat.VALUE.write(hash, request.reply());
         } else {
@@ -90,7 +92,7 @@ final class RespHashCommands {
         }
     }
 
-    private void values(RespCommandRequest request) {
+    private void values(RespCommandContext request) {
         CollectionCursor hash = read(request);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
@@ -98,24 +100,24 @@ final class RespHashCommands {
         }
     }
 
-    private void length(RespCommandRequest request) {
+    private void length(RespCommandContext request) {
         CollectionCursor hash = read(request);
         request.reply().integer(find(request, hash, 2) ? hash.valueLength() : 0);
     }
 
-    private void all(RespCommandRequest request) {
+    private void all(RespCommandContext request) {
         CollectionCursor hash = read(request);
         request.reply().map(Math.toIntExact(hash.size()));
         RangeReplyWriter.replyAll(request, hash, ItemReplyFormat.FIELD_AND_VALUE);
     }
 
-    private void each(RespCommandRequest request, ItemReplyFormat format) {
+    private void each(RespCommandContext request, ItemReplyFormat format) {
         CollectionCursor hash = read(request);
         request.reply().array(Math.toIntExact(hash.size()));
         RangeReplyWriter.replyAll(request, hash, format);
     }
 
-    private void increment(RespCommandRequest request) {
+    private void increment(RespCommandContext request) {
         long delta = request.integer(3);
         CollectionCursor hash = keys.open(request, 1, HASH);
         boolean exists = find(request, hash, 2);
@@ -132,7 +134,7 @@ final class RespHashCommands {
         request.reply().integer(sum);
     }
 
-    private void incrementFloat(RespCommandRequest request) {
+    private void incrementFloat(RespCommandContext request) {
         String text = DecimalText.text(request.address(3), request.length(3));
         BigDecimal delta = DecimalText.decimal(text);
         if (delta == null) {
@@ -155,7 +157,7 @@ final class RespHashCommands {
         request.reply().bulk(sum);
     }
 
-    private void putNumber(RespCommandRequest request, KeyspaceEventType event) {
+    private void putNumber(RespCommandContext request, KeyspaceEventType event) {
         CollectionOperationWriter writer = keys.writer()
                 .put(HASH, request.key(1), request.length(1), CollectionOperationWriter.KEEP_DEADLINES)
                 .member(request.address(2), request.length(2))

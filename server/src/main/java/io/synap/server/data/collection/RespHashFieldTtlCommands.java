@@ -9,6 +9,8 @@ import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -65,7 +67,7 @@ final class RespHashFieldTtlCommands {
         return all;
     }
 
-    void register(RespCollectionCommands.Table table) {
+    void register(RespCommandTable table) {
         table.add("HEXPIRE", locked(1, request -> expire(request, Option.EX)));
         table.add("HPEXPIRE", locked(1, request -> expire(request, Option.PX)));
         table.add("HEXPIREAT", locked(1, request -> expire(request, Option.EXAT)));
@@ -81,7 +83,7 @@ final class RespHashFieldTtlCommands {
     }
 
     /** The first field after {@code FIELDS count} at an argument, where each field has this many arguments. */
-    private static int fields(RespCommandRequest request, int at, int width) {
+    private static int fields(RespCommandContext request, int at, int width) {
         long count = at + 1 < request.count() ? request.integer(at + 1) : 0;
         int rest = request.count() - at - 2;
         if (count < 1 || rest % width != 0 || count != rest / width) {
@@ -92,7 +94,7 @@ final class RespHashFieldTtlCommands {
     }
 
     /** The argument that is the word FIELDS; if there is none, the number of arguments. */
-    private static int keyword(RespCommandRequest request, int from) {
+    private static int keyword(RespCommandContext request, int from) {
         int at = from;
         while (at < request.count() && !request.is(at, "FIELDS")) {
             at++;
@@ -100,7 +102,7 @@ final class RespHashFieldTtlCommands {
         return at + 1 < request.count() ? at : request.count();
     }
 
-    private static @Nullable Option option(RespCommandRequest request, int index, Set<Option> allowed) {
+    private static @Nullable Option option(RespCommandContext request, int index, Set<Option> allowed) {
         return allowed.stream()
                 .filter(each -> request.is(index, each.name()))
                 .findAny()
@@ -108,7 +110,7 @@ final class RespHashFieldTtlCommands {
     }
 
     /** Reads the options before FIELDS, at most one of each group, and returns that argument. */
-    private int parse(RespCommandRequest request, List<Set<Option>> groups) {
+    private int parse(RespCommandContext request, List<Set<Option>> groups) {
         options.clear();
         time = 0;
         int end = keyword(request, 2);
@@ -133,7 +135,7 @@ final class RespHashFieldTtlCommands {
     }
 
     /** The deadline in an argument, on the time scale of the state. */
-    private static long deadline(RespCommandRequest request, int index, Option unit) {
+    private static long deadline(RespCommandContext request, int index, Option unit) {
         long number = request.integer(index);
         long factor = unit == Option.EX || unit == Option.EXAT ? 1000 : 1;
         long base = unit == Option.EX || unit == Option.PX ? request.access().now() : 0;
@@ -143,7 +145,7 @@ final class RespHashFieldTtlCommands {
         return base == 0 ? request.access().ofWall(number * factor) : base + number * factor;
     }
 
-    private int parseConditions(RespCommandRequest request) {
+    private int parseConditions(RespCommandContext request) {
         options.clear();
         int end = keyword(request, 3);
         for (int i = 3; i < end && end < request.count(); i++) {
@@ -162,7 +164,7 @@ final class RespHashFieldTtlCommands {
         return end;
     }
 
-    private void expire(RespCommandRequest request, Option timeUnit) {
+    private void expire(RespCommandContext request, Option timeUnit) {
         int first = fields(request, parseConditions(request), 1);
         long deadline = deadline(request, 2, timeUnit);
         boolean removes = deadline <= request.access().now();
@@ -181,13 +183,13 @@ final class RespHashFieldTtlCommands {
                         && (!options.contains(Option.LT) || deadline < before);
     }
 
-    private static KeyspaceEventType event(RespCommandRequest request, long deadline) {
+    private static KeyspaceEventType event(RespCommandContext request, long deadline) {
         return deadline == 0
                 ? KeyspaceEventType.HPERSIST
                 : deadline <= request.access().now() ? KeyspaceEventType.HEXPIRED : KeyspaceEventType.HEXPIRE;
     }
 
-    private void persist(RespCommandRequest request) {
+    private void persist(RespCommandContext request) {
         int first = fields(request, 2, 1);
         change(request, keys.open(request, 1, HASH), first, 0, KeyspaceEventType.HPERSIST, (hash, before) -> {
             request.reply().integer(before == ABSENT ? ABSENT : before == 0 ? NO_DEADLINE : 1);
@@ -195,7 +197,7 @@ final class RespHashFieldTtlCommands {
         });
     }
 
-    private void getAndRemove(RespCommandRequest request) {
+    private void getAndRemove(RespCommandContext request) {
         int first = fields(request, 2, 1);
         change(
                 request,
@@ -206,7 +208,7 @@ final class RespHashFieldTtlCommands {
                 (hash, before) -> value(request, hash, before));
     }
 
-    private void get(RespCommandRequest request) {
+    private void get(RespCommandContext request) {
         int first = fields(request, parse(request, OF_GET), 1);
         CollectionCursor opened = keys.read(request, 1, HASH);
         long deadline = time == 0 ? 0 : deadline(request, time, unit);
@@ -219,7 +221,7 @@ final class RespHashFieldTtlCommands {
                 (hash, before) -> value(request, hash, before) && !options.isEmpty());
     }
 
-    private static boolean value(RespCommandRequest request, CollectionCursor hash, long before) {
+    private static boolean value(RespCommandContext request, CollectionCursor hash, long before) {
         if (before == ABSENT) {
             request.reply().nullBulk();
         } else {
@@ -236,7 +238,7 @@ final class RespHashFieldTtlCommands {
 
     /** Replies for each field, and gives some of them a deadline. A field that is named again is seen with that deadline. */
     private void change(
-            RespCommandRequest request,
+            RespCommandContext request,
             CollectionCursor hash,
             int first,
             long deadline,
@@ -268,7 +270,7 @@ final class RespHashFieldTtlCommands {
         }
     }
 
-    private void set(RespCommandRequest request) {
+    private void set(RespCommandContext request) {
         int first = fields(request, parse(request, OF_SET), 2);
         CollectionCursor hash = keys.open(request, 1, HASH);
         if (options.contains(hash.size() == 0 ? Option.XX : Option.NX)) {
@@ -296,7 +298,7 @@ final class RespHashFieldTtlCommands {
         request.reply().integer(1);
     }
 
-    private void deadlines(RespCommandRequest request, Option timeUnit) {
+    private void deadlines(RespCommandContext request, Option timeUnit) {
         if (request.integer(3) != request.count() - 4) {
             throw CollectionArgumentParser.syntax();
         }

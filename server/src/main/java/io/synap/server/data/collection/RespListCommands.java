@@ -10,6 +10,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
 
 /** The commands on lists, except those that pop. Confined to one event loop. */
 final class RespListCommands {
@@ -21,7 +23,7 @@ final class RespListCommands {
         this.keys = keys;
     }
 
-    void register(RespCollectionCommands.Table table) {
+    void register(RespCommandTable table) {
         table.add("LPUSH", request -> push(request, true, 0));
         table.add("RPUSH", request -> push(request, false, 0));
         table.add("LPUSHX", request -> push(request, true, CollectionOperationWriter.IF_PRESENT));
@@ -41,7 +43,7 @@ final class RespListCommands {
         table.add("LINSERT", request -> request.run(new RespListSearchCommand.Insertion(keys, request)));
     }
 
-    private void push(RespCommandRequest request, boolean first, int options) {
+    private void push(RespCommandContext request, boolean first, int options) {
         keys.writer().push(request.key(1), request.length(1), first, options);
         OperationOutcome outcome =
                 write(request, first ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH, keys.members(request, 2));
@@ -49,12 +51,12 @@ final class RespListCommands {
     }
 
     /** The rank of the index in the second argument; -1 if there is no such element. */
-    private static long rank(RespCommandRequest request, long size) {
+    private static long rank(RespCommandContext request, long size) {
         long index = request.integer(2);
         return index < -size || index >= size ? -1 : index < 0 ? index + size : index;
     }
 
-    private void get(RespCommandRequest request) {
+    private void get(RespCommandContext request) {
         CollectionCursor list = keys.read(request, 1, LIST);
         long rank = list.size() == 0 ? -1 : rank(request, list.size());
         if (rank >= 0 && list.seek(rank)) {
@@ -64,7 +66,7 @@ final class RespListCommands {
         }
     }
 
-    private void set(RespCommandRequest request) {
+    private void set(RespCommandContext request) {
         long size = keys.open(request, 1, LIST).size();
         if (size == 0) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key");
@@ -78,7 +80,7 @@ final class RespListCommands {
         request.reply().ok();
     }
 
-    private void range(RespCommandRequest request) {
+    private void range(RespCommandContext request) {
         long start = request.integer(2);
         long stop = request.integer(3);
         CollectionCursor list = keys.read(request, 1, LIST);
@@ -88,7 +90,7 @@ final class RespListCommands {
                 request, list, RangeReplyWriter.first(start, list.size()), count, false, ItemReplyFormat.MEMBER);
     }
 
-    private void trim(RespCommandRequest request) {
+    private void trim(RespCommandContext request) {
         long start = request.integer(2);
         long stop = request.integer(3);
         long size = keys.open(request, 1, LIST).size();

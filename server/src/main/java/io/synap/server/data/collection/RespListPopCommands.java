@@ -7,6 +7,8 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
 
 /** The commands that pop elements of lists or move them. Confined to one event loop. */
 final class RespListPopCommands {
@@ -18,7 +20,7 @@ final class RespListPopCommands {
         this.keys = keys;
     }
 
-    void register(RespCollectionCommands.Table table) {
+    void register(RespCommandTable table) {
         table.add("LPOP", locked(1, request -> pop(request, true)));
         table.add("RPOP", locked(1, request -> pop(request, false)));
         table.add("BLPOP", request -> popOrWait(request, true));
@@ -39,11 +41,11 @@ final class RespListPopCommands {
                         CollectionArgumentParser.timeoutMillis(request, 5)));
     }
 
-    private static boolean isLeft(RespCommandRequest request, int index) {
+    private static boolean isLeft(RespCommandContext request, int index) {
         return CollectionArgumentParser.isFirstOf(request, index, "LEFT", "RIGHT");
     }
 
-    private void pop(RespCommandRequest request, boolean left) {
+    private void pop(RespCommandContext request, boolean left) {
         if (request.count() > 3) {
             throw request.arity();
         }
@@ -59,7 +61,7 @@ final class RespListPopCommands {
         }
     }
 
-    private void popOrWait(RespCommandRequest request, boolean left) {
+    private void popOrWait(RespCommandContext request, boolean left) {
         long timeoutMillis = CollectionArgumentParser.timeoutMillis(request, request.count() - 1);
         MultiKeyPop.execute(keys, request, LIST, 1, request.count() - 2, timeoutMillis, (key, list) -> {
             MultiKeyPop.beginReply(request, 2, key);
@@ -67,7 +69,7 @@ final class RespListPopCommands {
         });
     }
 
-    private void popSeveral(RespCommandRequest request, boolean waits) {
+    private void popSeveral(RespCommandContext request, boolean waits) {
         MultiKeyPop.Several pop = MultiKeyPop.Several.parse(request, waits ? 2 : 1, "LEFT", "RIGHT");
         long timeoutMillis = waits ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
         MultiKeyPop.execute(keys, request, LIST, pop.firstKey(), pop.lastKey(), timeoutMillis, (key, list) -> {
@@ -78,7 +80,7 @@ final class RespListPopCommands {
 
     /** Replies with elements of one end, and removes them. */
     private void take(
-            RespCommandRequest request, int key, CollectionCursor list, boolean left, long most, boolean asArray) {
+            RespCommandContext request, int key, CollectionCursor list, boolean left, long most, boolean asArray) {
         long size = list.size();
         long count = Math.min(most, size);
         if (asArray) {
@@ -89,7 +91,7 @@ final class RespListPopCommands {
         remove(request, key, left, size, count);
     }
 
-    private void remove(RespCommandRequest request, int key, boolean left, long size, long count) {
+    private void remove(RespCommandContext request, int key, boolean left, long size, long count) {
         CollectionOperationWriter writer = keys.writer().removeRanges(LIST, request.key(key), request.length(key));
         write(
                 request,
@@ -97,7 +99,7 @@ final class RespListPopCommands {
                 writer.range(left ? 0 : size - count, count).end());
     }
 
-    private void move(RespCommandRequest request, boolean fromLeft, boolean toLeft, long timeoutMillis) {
+    private void move(RespCommandContext request, boolean fromLeft, boolean toLeft, long timeoutMillis) {
         if (!CollectionAccessor.hasLogSpace(request)) {
             return;
         }
@@ -119,7 +121,7 @@ final class RespListPopCommands {
     }
 
     /** It pushes first: that can be refused, and a list that is rotated never becomes empty. */
-    private void move(RespCommandRequest request, CollectionCursor source, boolean fromLeft, boolean toLeft) {
+    private void move(RespCommandContext request, CollectionCursor source, boolean fromLeft, boolean toLeft) {
         long size = source.size() + (request.same(1, 2) ? 1 : 0);
         source.seek(fromLeft ? 0 : source.size() - 1);
         ItemReplyFormat.MEMBER.write(source, request.reply());

@@ -6,6 +6,7 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
 import java.util.List;
 
 /** A command that looks for equal elements in a list. Confined to one event loop; an instance is one command. */
@@ -42,7 +43,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     }
 
     @Override
-    protected final boolean advance(RespCommandRequest request) {
+    protected final boolean advance(RespCommandContext request) {
         long address = request.address(wanted);
         int length = request.length(wanted);
         for (int i = 0; i < ITEMS && hasElement; i++) {
@@ -72,7 +73,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     static final class Positions extends RespListSearchCommand {
         private boolean several;
 
-        Positions(CollectionAccessor keys, RespCommandRequest request) {
+        Positions(CollectionAccessor keys, RespCommandContext request) {
             super(keys, 2, false);
             for (int i = 3; i < request.count(); i += 2) {
                 boolean more = i + 1 < request.count();
@@ -99,13 +100,13 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
             skippedMax = Math.abs(rank) - 1;
         }
 
-        private static long limit(RespCommandRequest request, int index, String option) {
+        private static long limit(RespCommandContext request, int index, String option) {
             long limit = CollectionArgumentParser.atLeast(request, index, 0, option + " can't be negative");
             return limit == 0 ? Long.MAX_VALUE : limit;
         }
 
         @Override
-        protected void finish(RespCommandRequest request) {
+        protected void finish(RespCommandContext request) {
             if (several) {
                 request.reply().array(ranks.size());
             } else if (ranks.size() == 0) {
@@ -119,7 +120,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
 
     /** LREM. */
     static final class Removal extends RespListSearchCommand {
-        Removal(CollectionAccessor keys, RespCommandRequest request) {
+        Removal(CollectionAccessor keys, RespCommandContext request) {
             super(keys, 3, true);
             long count = request.integer(2);
             backwards = count < 0;
@@ -128,7 +129,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
 
         /** Neighbours are removed as one range. */
         @Override
-        protected void finish(RespCommandRequest request) {
+        protected void finish(RespCommandContext request) {
             try (var out = new LargeOperationBuilder(
                     request, keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
                 long match = ranks.first();
@@ -154,13 +155,13 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     static final class Insertion extends RespListSearchCommand {
         private final boolean after;
 
-        Insertion(CollectionAccessor keys, RespCommandRequest request) {
+        Insertion(CollectionAccessor keys, RespCommandContext request) {
             super(keys, 3, true);
             after = CollectionArgumentParser.isFirstOf(request, 2, "AFTER", "BEFORE");
         }
 
         @Override
-        protected void finish(RespCommandRequest request) {
+        protected void finish(RespCommandContext request) {
             if (ranks.size() == 0) {
                 request.reply().integer(size() == 0 ? 0 : -1);
                 return;

@@ -2,6 +2,8 @@ package io.synap.server.data.collection;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -36,8 +38,8 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
      * @param pair writes the two elements of a pair
      */
     public static void execute(
-            CollectionAccessor keys, RespCommandRequest request, ValueType type, String option, ItemReplyFormat pair) {
-        RespReplyWriter reply = request.reply();
+            CollectionAccessor keys, RespCommandContext request, ValueType type, String option, ItemReplyFormat pair) {
+        RespReplyEncoder reply = request.reply();
         if (request.count() == 2) {
             CollectionCursor items = keys.read(request, 1, type);
             if (items.size() == 0) {
@@ -64,7 +66,7 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
         }
     }
 
-    private static long count(RespCommandRequest request, String option) {
+    private static long count(RespCommandContext request, String option) {
         if (option.isEmpty() && request.count() > 3) {
             throw CollectionArgumentParser.syntax();
         }
@@ -92,8 +94,8 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
         return items;
     }
 
-    private void reply(RespCommandRequest request) {
-        RespReplyWriter reply = request.reply();
+    private void reply(RespCommandContext request) {
+        RespReplyEncoder reply = request.reply();
         long bytesMax = reply.bytes() + RangeReplyWriter.LOCKED_BYTES_MAX;
         for (int i = 0; i < LOCKED_ITEMS_MAX && reply.bytes() < bytesMax; i++) {
             if (!writeNext(reply)) {
@@ -105,7 +107,7 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
     }
 
     @Override
-    public boolean writeNext(RespReplyWriter reply) {
+    public boolean writeNext(RespReplyEncoder reply) {
         if (left == 0) {
             return false;
         }

@@ -5,6 +5,8 @@ import static io.synap.server.data.collection.CollectionAccessor.write;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import java.util.Comparator;
 import java.util.List;
 
@@ -69,7 +71,7 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
     }
 
     @Override
-    protected boolean advance(RespCommandRequest request) {
+    protected boolean advance(RespCommandContext request) {
         for (int i = 0; i < ITEMS; i++) {
             CollectionCursor set = sets.get(visited);
             if (!hasMember) {
@@ -103,7 +105,7 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
     }
 
     @Override
-    protected void finish(RespCommandRequest request) {
+    protected void finish(RespCommandContext request) {
         if (countMax > 0) {
             request.reply().integer(counted);
         } else if (stores) {
@@ -120,7 +122,7 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
             request.reply().set(result.size());
             OffHeapMemberBuffer replied = result;
             result = new OffHeapMemberBuffer();
-            replied.stream(request, RespReplyWriter::bulk);
+            replied.stream(request, RespReplyEncoder::bulk);
         }
     }
 

@@ -7,6 +7,9 @@ import static io.synap.server.data.collection.CollectionAccessor.write;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.RespCommandTable;
 
 /** The commands on sets. Confined to one event loop. */
 final class RespSetCommands {
@@ -18,8 +21,8 @@ final class RespSetCommands {
         this.keys = keys;
     }
 
-    void register(RespCollectionCommands.Table table) {
-        RespCollectionCommands.Handler pop = locked(1, this::pop);
+    void register(RespCommandTable table) {
+        RespCommandHandler pop = locked(1, this::pop);
         table.add("SADD", this::add);
         table.add("SREM", request -> keys.remove(request, SET, KeyspaceEventType.SREM));
         table.add("SMOVE", locked(2, this::move));
@@ -52,18 +55,18 @@ final class RespSetCommands {
         table.add("SINTERCARD", this::countCommon);
     }
 
-    private CollectionCursor read(RespCommandRequest request) {
+    private CollectionCursor read(RespCommandContext request) {
         return keys.read(request, 1, SET);
     }
 
-    private void add(RespCommandRequest request) {
+    private void add(RespCommandContext request) {
         keys.writer().put(SET, request.key(1), request.length(1), 0);
         request.reply()
                 .integer(write(request, KeyspaceEventType.SADD, keys.members(request, 2))
                         .number());
     }
 
-    private void areMembers(RespCommandRequest request) {
+    private void areMembers(RespCommandContext request) {
         CollectionCursor set = read(request);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
@@ -71,12 +74,12 @@ final class RespSetCommands {
         }
     }
 
-    private static void all(RespCommandRequest request, CollectionCursor set) {
+    private static void all(RespCommandContext request, CollectionCursor set) {
         request.reply().set(Math.toIntExact(set.size()));
         RangeReplyWriter.replyAll(request, set, ItemReplyFormat.MEMBER);
     }
 
-    private void move(RespCommandRequest request) {
+    private void move(RespCommandContext request) {
         CollectionCursor source = keys.open(request, 1, SET);
         boolean found = find(request, source, 3);
         if (source.size() > 0) {
@@ -92,7 +95,7 @@ final class RespSetCommands {
         request.reply().integer(found);
     }
 
-    private void pop(RespCommandRequest request) {
+    private void pop(RespCommandContext request) {
         if (request.count() > 3) {
             throw CollectionArgumentParser.syntax();
         }
@@ -127,7 +130,7 @@ final class RespSetCommands {
         }
     }
 
-    private void countCommon(RespCommandRequest request) {
+    private void countCommon(RespCommandContext request) {
         long count = CollectionArgumentParser.numberOfKeys(request, 1);
         if (count > request.count() - 2) {
             throw CollectionArgumentParser.error("Number of keys can't be greater than number of args");

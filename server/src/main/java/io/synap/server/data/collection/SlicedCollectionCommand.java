@@ -5,13 +5,14 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.transport.resp.RespCommandContext;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that reads whole collections, in steps and from retained versions; {@link RespCommandRequest#run} executes it. Confined to one event loop.
+ * A command that reads whole collections, in steps and from retained versions; {@link RespCommandContext#run} executes it. Confined to one event loop.
  *
  * <p>It is atomic. One that only reads sees all its sources as they were at its start. One that writes does so in a
  * shard transaction, if its sources are unchanged; if they are not, it calculates again in that shard transaction,
@@ -48,7 +49,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     }
 
     /** Opens a source. */
-    protected CollectionCursor open(RespCommandRequest request, int key) {
+    protected CollectionCursor open(RespCommandContext request, int key) {
         return destination == key ? keys.open(request, key, type) : keys.read(request, key, type);
     }
 
@@ -56,10 +57,10 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     protected abstract void start(List<CollectionCursor> retained);
 
     /** Handles about {@link ResumableCommand#ITEMS} items, and returns whether the result is complete. */
-    protected abstract boolean advance(RespCommandRequest request);
+    protected abstract boolean advance(RespCommandContext request);
 
     /** Writes the reply, and in a shard transaction the destination. */
-    protected abstract void finish(RespCommandRequest request);
+    protected abstract void finish(RespCommandContext request);
 
     /**
      * Whether calculating again would hold the locks for too long. Then the result of the sources as they were at the start is written,
@@ -70,7 +71,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     }
 
     @Override
-    public final boolean step(RespCommandRequest request) {
+    public final boolean step(RespCommandContext request) {
         if (versions == null) {
             return locked(request, false);
         }
@@ -84,7 +85,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         return locked(request, true);
     }
 
-    private boolean locked(RespCommandRequest request, boolean last) {
+    private boolean locked(RespCommandContext request, boolean last) {
         if (destination > 0 && !last && !CollectionAccessor.hasLogSpace(request)) {
             return false;
         }
@@ -111,7 +112,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         }
     }
 
-    private long[] versions(RespCommandRequest request) {
+    private long[] versions(RespCommandContext request) {
         long[] all = new long[lastKey - firstKey + 1];
         for (int key = firstKey; key <= lastKey; key++) {
             all[key - firstKey] = version(request, key);
@@ -119,12 +120,12 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         return all;
     }
 
-    private static long version(RespCommandRequest request, int key) {
+    private static long version(RespCommandContext request, int key) {
         long entry = request.access().findLocked(request.address(key), request.length(key));
         return entry == 0 ? 0 : KeyValueEntry.version(entry);
     }
 
-    private void retain(RespCommandRequest request) {
+    private void retain(RespCommandContext request) {
         release();
         for (int key = firstKey; key <= lastKey; key++) {
             sources.add(open(request, key).retain());

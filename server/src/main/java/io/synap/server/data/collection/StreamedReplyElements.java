@@ -1,12 +1,14 @@
 package io.synap.server.data.collection;
 
-/** The rest of a long reply, see {@link RespCommandRequest#stream}. Confined to one event loop. It reads no shard. */
+import io.synap.server.transport.resp.RespReplyEncoder;
+
+/** The rest of a long reply, which is written as fast as the client reads. Confined to one event loop. It reads no shard. */
 public interface StreamedReplyElements extends AutoCloseable {
     /** Writes the next element, or returns false after the last one. */
-    boolean writeNext(RespReplyWriter reply);
+    boolean writeNext(RespReplyEncoder reply);
 
     /** Writes all that are left, and closes this. */
-    default void writeAll(RespReplyWriter reply) {
+    default void writeAll(RespReplyEncoder reply) {
         try {
             while (writeNext(reply)) {
                 // The limit of the reply ends a long one.

@@ -20,8 +20,8 @@ import io.synap.protocol.rdb.RdbValueElement.StreamId;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.Permission;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.collection.ResumableCommand;
+import io.synap.server.transport.resp.RespCommandContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,7 +51,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
     private long taken;
 
     @Override
-    public boolean step(RespCommandRequest request) {
+    public boolean step(RespCommandContext request) {
         ShardAccessor access = request.access();
         if (items == null && !start(request)) {
             request.reply().nullBulk();
@@ -65,7 +65,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
     }
 
     /** Returns whether the key exists. */
-    private boolean start(RespCommandRequest request) {
+    private boolean start(RespCommandContext request) {
         ShardAccessor access = request.access();
         long key = request.key(1);
         Shard shard = access.open(key, request.length(1));

@@ -13,6 +13,9 @@ public final class StreamIdCodec {
     /** Maximum length of an id: two numbers of 20 digits and the dash. */
     public static final int CHARS_MAX = 41;
 
+    /** Maximum length of an id as a RESP bulk string. */
+    public static final int BULK_BYTES_MAX = 5 + CHARS_MAX + 2;
+
     /** Maximum length of text that is parsed as an id; numbers may have leading zeros. */
     private static final int TEXT_BYTES_MAX = 127;
 
@@ -175,6 +178,20 @@ public final class StreamIdCodec {
     /** Writes an id and returns the address after it. */
     public static long put(long target, long millis, long sequence) {
         return putPart(putMillis(target, millis), sequence);
+    }
+
+    /** Writes an id as a RESP bulk string and returns the address after it. */
+    public static long putBulk(long target, long millis, long sequence) {
+        // Leaves two digits for the length; shorter ids are rare, and are written again.
+        long text = target + 5;
+        long end = put(text, millis, sequence);
+        int length = (int) (end - text);
+        if (length < 10) {
+            end = put(text - 1, millis, sequence);
+        }
+        RawMemory.putByte(target, (byte) '$');
+        RespText.putCrLf(RespText.putLong(target + 1, length));
+        return RespText.putCrLf(end);
     }
 
     /** Writes an id's milliseconds and the dash, and returns the address after them. */

@@ -4,7 +4,9 @@ import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.admin.HttpConnectionRegistry;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.data.collection.json.CollectionHandlerRegistry;
@@ -18,6 +20,7 @@ import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.server.transport.embedded.EmbeddedCommandProvider;
 
 /**
  * The dependencies of all command handlers, shared by all event loops and transports. Thread-safe.
@@ -54,4 +57,15 @@ public record CommandServices(
         AccountAuthenticator accounts,
         LogAnalysisService logs,
         CompletionPublisher.Reports reports,
-        CollectionHandlerRegistry.Shared collections) {}
+        CollectionHandlerRegistry.Shared collections)
+        implements EmbeddedCommandProvider {
+    @Override
+    public void register(CommandExecutor loop, CommandMetricsRecorder metrics) {
+        var _ = new CommandFamilies(loop, this, metrics);
+    }
+
+    @Override
+    public void sweepPresence() {
+        var _ = rooms.presence().sweep();
+    }
+}

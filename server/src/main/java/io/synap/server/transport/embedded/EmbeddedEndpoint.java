@@ -7,8 +7,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.ProtoFrameCodec;
-import io.synap.server.data.presence.PresenceService;
-import io.synap.server.lifecycle.family.CommandServices;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -41,7 +39,8 @@ public final class EmbeddedEndpoint implements AutoCloseable {
      * @param metrics creates the counters of one loop
      * @param subscriptionsMax how many subscriptions one client may have
      */
-    public EmbeddedEndpoint(CommandServices services, Supplier<CommandMetricsRecorder> metrics, int subscriptionsMax) {
+    public EmbeddedEndpoint(
+            EmbeddedCommandProvider services, Supplier<CommandMetricsRecorder> metrics, int subscriptionsMax) {
         helper = new ScheduledThreadPoolExecutor(1, task -> {
             Thread thread = new Helper(task);
             thread.setDaemon(true);
@@ -54,14 +53,8 @@ public final class EmbeddedEndpoint implements AutoCloseable {
         for (int i = 0; i < count; i++) {
             loops.add(new EmbeddedEventLoop(services, metrics.get(), subscriptionsMax, helper));
         }
-        PresenceService presence = services.rooms().presence();
         var _ = helper.scheduleWithFixedDelay(
-                () -> {
-                    var _ = presence.sweep();
-                },
-                PRESENCE_MILLIS,
-                PRESENCE_MILLIS,
-                TimeUnit.MILLISECONDS);
+                services::sweepPresence, PRESENCE_MILLIS, PRESENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static final class Helper extends Thread implements AnswerThread {

@@ -3,8 +3,6 @@ package io.synap.server.transport.embedded;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.value.ProtoResultEncoder;
-import io.synap.server.lifecycle.family.CommandFamilies;
-import io.synap.server.lifecycle.family.CommandServices;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -65,7 +63,7 @@ final class EmbeddedEventLoop {
     private final AtomicReference<@Nullable ProtoResultEncoder> spare = new AtomicReference<>();
 
     EmbeddedEventLoop(
-            CommandServices services,
+            EmbeddedCommandProvider services,
             CommandMetricsRecorder metrics,
             int subscriptionsMax,
             ScheduledExecutorService helper) {
@@ -74,7 +72,7 @@ final class EmbeddedEventLoop {
         executor = new CallerRunsExecutor(helper, this::runOnHelper);
         commands = new CommandExecutor(
                 services.node(), services.control(), services.limits(), metrics, executor, executor);
-        var _ = new CommandFamilies(commands, services, metrics);
+        services.register(commands, metrics);
     }
 
     CallerRunsExecutor executor() {

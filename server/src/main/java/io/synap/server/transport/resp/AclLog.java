@@ -45,7 +45,7 @@ final class AclLog {
         add(
                 refusal,
                 loop.node().clock().millis(),
-                RespClientCommands.describe(connection, loop.access().now()));
+                RespClientListEntry.describe(connection, loop.access().now()));
     }
 
     private synchronized void add(Refusal refusal, long now, String client) {

@@ -41,7 +41,7 @@ final class BlockedPop implements BlockingCommand.Attempt {
         if (stops.takeYielded() || !access.waiters().isServing()) {
             return false;
         }
-        for (int key : RespIntrospectionCommands.keys(command.spec().keys(), arguments, 0)) {
+        for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
             if (access.waiters().afterServing(access.database(), arguments.bytes(key), stops::resumeAfterWaiters)) {
                 stops.add(ConnectionBlockReasons.AWAITING_WAITERS);
                 return true;

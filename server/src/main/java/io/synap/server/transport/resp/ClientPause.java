@@ -16,8 +16,8 @@ record ClientPause(long untilMillis, boolean all) {
 
     boolean holds(RespClientState client, RespCommandEntry command) {
         MultiExecTransaction transaction = client.transaction();
-        boolean executes = transaction != null && transaction.changes() && RespTransactionCommands.isExec(command);
-        return (all || executes || command.writes() || command.publishes() || ScriptRunner.mayWrite(command))
+        boolean executes = transaction != null && transaction.changes() && command.isExec();
+        return (all || executes || command.writes() || command.publishes() || command.isScriptThatMayWrite())
                 && !command.lowerName().equals(EXEMPT);
     }
 

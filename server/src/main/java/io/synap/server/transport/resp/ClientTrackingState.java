@@ -96,7 +96,7 @@ final class ClientTrackingState implements KeyChangeNotifier.Cache {
             return;
         }
         RespArguments arguments = call.arguments();
-        for (int key : RespIntrospectionCommands.keys(command.spec().keys(), arguments, 0)) {
+        for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
             if (call.allowed().contains(call.argument(key))) {
                 changes.track(this, call.key(key), arguments.length(key));
             }

@@ -153,7 +153,7 @@ final class ConnectionBlockReasons {
     /** Stops until the current command is answered. */
     SuspendedCommand suspend() {
         if (connection.loop().atomic().isExecuting()) {
-            throw MultiExecTransaction.notAllowed();
+            throw RespCommandEntry.notAllowedInTransaction();
         }
         SuspendedCommand started = new SuspendedCommand(connection, eventLoop);
         suspension = started;

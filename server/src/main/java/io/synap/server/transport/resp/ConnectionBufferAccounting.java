@@ -42,14 +42,21 @@ final class ConnectionBufferAccounting {
 
     private long stalledSinceMillis;
 
-    ConnectionBufferAccounting(Channel channel, RespSharedState shared, long client) {
+    ConnectionBufferAccounting(
+            Channel channel,
+            long client,
+            RespSettings settings,
+            DataNode node,
+            ConnectionBufferBudget budget,
+            BufferOvercommitPermit requests,
+            BufferOvercommitPermit replies) {
         this.client = client;
-        this.requests = shared.requestOvercommit;
-        this.replies = shared.replyOvercommit;
+        this.requests = requests;
+        this.replies = replies;
         this.channel = channel;
-        this.settings = shared.settings();
-        this.budget = shared.buffers();
-        this.node = shared.node();
+        this.settings = settings;
+        this.budget = budget;
+        this.node = node;
     }
 
     /** The size of all buffers. Another thread may see an earlier value. */

@@ -22,7 +22,6 @@ final class ConnectionOutput {
     private final RespClientState client;
     private @Nullable PendingOutputQueue held;
     private boolean unflushed;
-    private long written;
 
     ConnectionOutput(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
         this.loop = loop;
@@ -89,15 +88,9 @@ final class ConnectionOutput {
     }
 
     private void sent(long bytes) {
-        written += bytes;
         client.sent(bytes);
         loop.metrics().sent(bytes);
         loop.counts().sentBytes += bytes;
-    }
-
-    /** The size of everything that the channel has received. */
-    long written() {
-        return written;
     }
 
     boolean isUnflushed() {

@@ -55,7 +55,7 @@ final class ConnectionTimeoutSweeper {
     private void sweep() {
         boolean failed = loop.node().failure() != null;
         loop.access().tick();
-        loop.pushes().clear();
+        loop.pushBuffers().trim();
         loop.shared().statistics().sample(loop.node().engine().usedBytes());
         long idle = loop.shared().tuning().idleTimeoutMillis();
         for (RespConnection connection : all.toArray(RespConnection[]::new)) {

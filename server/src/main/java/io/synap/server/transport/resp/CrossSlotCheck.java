@@ -4,9 +4,6 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.data.script.ScriptFlag;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Redis Cluster's rule that the keys of a command, a transaction or a script have one slot. It applies to clients that
@@ -34,9 +31,9 @@ final class CrossSlotCheck {
         }
         int slot = of(command, arguments);
         if (transaction != null && !transaction.hasFailed()) {
-            if (RespTransactionCommands.isExec(command)) {
+            if (command.isExec()) {
                 slot = transaction.slot();
-            } else if (RespTransactionCommands.isQueued(client, command)) {
+            } else if (command.isQueued(client)) {
                 transaction.slot(both(transaction.slot(), slot));
             }
         }
@@ -50,18 +47,9 @@ final class CrossSlotCheck {
         return new SynapException(ErrorCode.CROSS_SLOT, "Keys in request don't hash to the same slot");
     }
 
-    /**
-     * Whether all commands of a script must use one slot.
-     *
-     * @param flags null for a script without a shebang
-     */
-    static boolean appliesTo(@Nullable Set<ScriptFlag> flags) {
-        return flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
-    }
-
     /** The slot of the keys of a command. */
     static int of(RespCommandEntry command, RespArguments arguments) {
-        return (int) RespIntrospectionCommands.foldKeys(
+        return (int) RespKeyArguments.foldKeys(
                 command.spec().keys(),
                 arguments,
                 0,

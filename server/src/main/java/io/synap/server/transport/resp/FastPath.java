@@ -16,6 +16,7 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
 import org.jspecify.annotations.Nullable;
 
@@ -101,7 +102,7 @@ final class FastPath {
         this.metrics = metrics;
         this.lookahead = access.newLookahead();
         this.valueBytesMax = settings.limits().bulkBytesMax();
-        this.rooms = new StreamService(access, settings.streams().eventBytesMax()).onAppended(metrics::appended);
+        this.rooms = new StreamService(access, settings.eventBytesMax()).onAppended(metrics::appended);
     }
 
     /**
@@ -349,7 +350,7 @@ final class FastPath {
             // Nothing has changed: the general path creates the room or replies with the error.
             return NOT_FAST;
         }
-        RespStreamEntryWriter.id(reply, addedMillis, addedNumber);
+        reply.wrote(StreamIdCodec.putBulk(reply.reserve(StreamIdCodec.BULK_BYTES_MAX), addedMillis, addedNumber));
         metrics.about(room, roomLength);
         metrics.done(APPEND_INDEX);
         counts.calls[APPEND_INDEX]++;

@@ -66,7 +66,7 @@ final class InProcessRespCaller implements RespCaller {
         RespCommandContext call = loop.call();
         long changes = access.changes();
         RespReplyEncoder reply = beginReply();
-        awaitsLog = command.writes() && !access.hasLogSpace(RespCommandDispatcher.logBytes(parsed));
+        awaitsLog = command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(parsed));
         try {
             call.begin(this, parsed, command);
             if (!awaitsLog) {

@@ -48,7 +48,7 @@ final class InProcessRespExecutor implements RedisCommandBridge {
     public List<byte[]> keys(List<byte[]> arguments) {
         RespArguments parsed = parse(arguments);
         List<byte[]> keys = new ArrayList<>();
-        for (int each : RespIntrospectionCommands.keys(find(parsed).spec().keys(), parsed, 0)) {
+        for (int each : RespKeyArguments.keys(find(parsed).spec().keys(), parsed, 0)) {
             keys.add(arguments.get(each));
         }
         return keys;
@@ -56,7 +56,7 @@ final class InProcessRespExecutor implements RedisCommandBridge {
 
     @Override
     public int cachedScripts() {
-        return loop.shared().scripts().cache().count();
+        return loop.shared().handlers().cachedScripts();
     }
 
     int replyBytesMax() {

@@ -2,6 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
@@ -89,11 +90,11 @@ final class MultiExecTransaction {
         if (command.handler() instanceof SubcommandDispatcher subcommands) {
             var _ = subcommands.find(call);
         }
-        if (REFUSED.contains(spec.redisName()) || RespAclCommands.isAboutUsers(command, arguments)) {
-            throw notAllowed();
+        if (REFUSED.contains(spec.redisName()) || command.isAboutUsers(arguments)) {
+            throw RespCommandEntry.notAllowedInTransaction();
         }
         if (!call.allowed().isAll()) {
-            RespIntrospectionCommands.keys(spec.keys(), arguments, 0).forEach(call::key);
+            RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
         long grows = spec.has(CommandFlag.DENYOOM) ? size : 0;
@@ -109,7 +110,7 @@ final class MultiExecTransaction {
         growth += grows;
         boolean undeclared = UNDECLARED.contains(spec.redisName());
         logBytes += command.writes() || (undeclared && !spec.has(CommandFlag.READONLY))
-                ? RespCommandDispatcher.logBytes(arguments)
+                ? RespCommandEntry.logBytes(arguments)
                 : 0;
         publishes |= command.publishes();
         long used = call.loop().atomic().shardsOf(spec, arguments);
@@ -118,10 +119,6 @@ final class MultiExecTransaction {
             firstSlot = shards == 0 ? ShardRedirectCheck.firstSlot(spec.keys(), arguments) : firstSlot;
             shards |= used;
         }
-    }
-
-    static SynapException notAllowed() {
-        return RespCommandContext.error("Command not allowed inside a transaction");
     }
 
     private void copy(RespArguments arguments, int size, ByteBufAllocator allocator) {
@@ -228,5 +225,22 @@ final class MultiExecTransaction {
         chunks.forEach(ByteBuf::release);
         chunks.clear();
         capacity = 0;
+    }
+
+    /** Replies to a refused EXEC, which ends the transaction. */
+    static void abort(RespClientState client, RespReplyEncoder reply, SynapException reason) {
+        client.endTransaction();
+        ErrorCode code = reason.code();
+        if (code == ErrorCode.MOVED
+                || code == ErrorCode.CROSS_SLOT
+                || code == ErrorCode.SHARD_MOVING
+                || code == ErrorCode.NO_LEADER
+                || code == ErrorCode.STORAGE_FAILED
+                || code == ErrorCode.INTERNAL) {
+            reply.error(reason);
+        } else {
+            String prefix = code.respPrefix().equals("ERR") ? "" : code.respPrefix() + " ";
+            reply.error("EXECABORT Transaction discarded because of: " + prefix + reason.getMessage());
+        }
     }
 }

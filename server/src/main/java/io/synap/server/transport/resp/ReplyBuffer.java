@@ -298,4 +298,9 @@ abstract sealed class ReplyBuffer permits RespReplyEncoder {
         at = 0;
         limit = 0;
     }
+
+    /** Starts a later slice of a read. Writes of other commands since its start do not lift the size limit. */
+    public void beginSlice() {
+        guard.beginCommand();
+    }
 }

@@ -2,7 +2,6 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.AccountDirectory;
 import io.synap.server.core.account.AccountWriter;
@@ -28,7 +27,6 @@ import java.util.stream.Stream;
 final class RespAclCommands {
     private static final String DEFAULT_USER = "default";
     private static final List<String> CATEGORIES = List.of("all", "read", "write", "admin", "dangerous");
-    private static final List<String> ABOUT_USERS = List.of("USERS", "LIST", "GETUSER", "SETUSER", "DELUSER");
     private static final int REFUSALS_SHOWN = 10;
     private static final int BITS_DEFAULT = 256;
     private static final int BITS_MAX = 4096;
@@ -58,13 +56,6 @@ final class RespAclCommands {
                 "Accepted; users are stored when they change.",
                 administering(call -> call.reply().ok()));
         table.add("ACL", acl);
-    }
-
-    /** Whether it is a subcommand that shows or changes users, which the leader of a cluster knows first. */
-    static boolean isAboutUsers(RespCommandEntry command, RespArguments arguments) {
-        return command.lowerName().equals("acl")
-                && arguments.count() > 1
-                && ABOUT_USERS.stream().anyMatch(name -> arguments.is(1, name));
     }
 
     private static RespCommandHandler administering(RespCommandHandler handler) {

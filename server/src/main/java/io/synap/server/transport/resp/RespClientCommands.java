@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp;
 
+import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.node.ClientRegistry;
-import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.transport.resp.RespClientState.ReplyMode;
@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** CLIENT: shows, changes and closes connections. Confined to one event loop. */
@@ -18,13 +17,12 @@ final class RespClientCommands {
     /** The maximum length of the names that a client gives itself; they stay on the heap. */
     private static final int NAME_BYTES_MAX = 1024;
 
-    /** Characters that would end a field or a line of the list. */
-    private static final Pattern SEPARATORS = Pattern.compile("[\\s\\p{Cntrl}]");
-
     private final RespSharedState shared;
+    private final AccountAuthenticator accounts;
 
-    RespClientCommands(RespSharedState shared) {
+    RespClientCommands(RespSharedState shared, AccountAuthenticator accounts) {
         this.shared = shared;
+        this.accounts = accounts;
     }
 
     void register(RespCommandTable table) {
@@ -163,7 +161,9 @@ final class RespClientCommands {
     }
 
     private void info(RespCommandContext call) {
-        call.reply().verbatim(describe(call.connection(), call.access().now()) + "\n");
+        call.reply()
+                .verbatim(RespClientListEntry.describe(
+                                call.connection(), call.access().now()) + "\n");
     }
 
     private void list(RespCommandContext call) {
@@ -184,7 +184,8 @@ final class RespClientCommands {
         all.sort(Comparator.comparingLong(each -> each.client().id()));
         for (RespConnection each : all) {
             if (wanted.test(each.client())) {
-                text.append(describe(each, call.access().now())).append('\n');
+                text.append(RespClientListEntry.describe(each, call.access().now()))
+                        .append('\n');
             }
         }
         call.reply().verbatim(text.toString());
@@ -206,50 +207,6 @@ final class RespClientCommands {
             throw RespCommandContext.error(complaint);
         }
         return id;
-    }
-
-    /** Its line in CLIENT LIST. */
-    static String describe(RespConnection connection, long now) {
-        RespClientState client = connection.client();
-        MultiExecTransaction transaction = client.transaction();
-        return "id=" + client.id()
-                + " addr=" + client.address()
-                + " laddr=" + client.localAddress()
-                + " fd=-1 name=" + client.name()
-                + " age=" + (now - client.createdMillis()) / 1000
-                + " idle=" + Math.max(0, now - client.activeMillis()) / 1000
-                + " flags=" + flags(connection)
-                + " db=" + client.database() + " sub=" + client.channels()
-                + " psub=" + client.patterns()
-                + " ssub=" + client.shardChannels()
-                + " multi=" + (transaction == null ? -1 : transaction.count())
-                + " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=" + client.queuedBytes()
-                + " rbs=0 rbp=0 obl=0 oll=0 omem=" + connection.buffers().bytes() + " tot-mem="
-                + connection.buffers().bytes()
-                + " events=r cmd=" + client.lastCommand()
-                + " user=" + SEPARATORS.matcher(client.user()).replaceAll("_") + " redir="
-                + RespTrackingCommands.redirect(client) + " resp="
-                + (client.isResp3() ? 3 : 2)
-                + " lib-name=" + client.libraryName()
-                + " lib-ver=" + client.libraryVersion()
-                + " tot-net-in=" + client.bytesIn()
-                + " tot-net-out=" + client.bytesOut();
-    }
-
-    /** Whether a command of this connection waits. Another thread may see an earlier state. */
-    static boolean isWaiting(RespConnection connection) {
-        return connection.stops().has(ConnectionBlockReasons.SUSPENDED | ConnectionBlockReasons.PAUSED);
-    }
-
-    private static String flags(RespConnection connection) {
-        RespClientState client = connection.client();
-        WatchedKeys watch = client.watch();
-        String flags = (client.isSubscriber() ? "P" : "")
-                + (client.transaction() != null ? "x" : "")
-                + (isWaiting(connection) ? "b" : "")
-                + RespTrackingCommands.flags(client)
-                + (watch != null && watch.isTouched() ? "d" : "");
-        return flags.isEmpty() ? "N" : flags;
     }
 
     private void kill(RespCommandContext call) {
@@ -326,7 +283,7 @@ final class RespClientCommands {
         }
         if (call.is(option, "USER")) {
             String user = call.utf8(option + 1);
-            if (!user.equals("default") && shared.admin().accounts().directory().user(user) == null) {
+            if (!user.equals("default") && accounts.directory().user(user) == null) {
                 throw RespCommandContext.error("No such user '" + value + "'");
             }
             return each -> each.client().user().equals(user);

@@ -3,8 +3,6 @@ package io.synap.server.transport.resp;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.command.KeySpec;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
@@ -73,20 +71,6 @@ final class RespClusterCommands {
         call.connection().client().allowsStaleReads(accepts);
         call.connection().client().learnsSlots();
         call.reply().ok();
-    }
-
-    /**
-     * Tells a client which member executes its command.
-     *
-     * @throws SynapException always
-     */
-    static void redirect(DataNode node, KeySpec keys, RespArguments arguments) {
-        Server leader = joined(node).otherLeader();
-        if (leader == null) {
-            throw new SynapException(ErrorCode.NO_LEADER);
-        }
-        int slot = Math.max(0, ShardRedirectCheck.firstSlot(keys, arguments));
-        throw new SynapException(ErrorCode.MOVED, slot + " " + RedisAddress.of(leader));
     }
 
     private static void keySlot(RespCommandContext call) {

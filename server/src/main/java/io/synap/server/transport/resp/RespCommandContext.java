@@ -14,13 +14,9 @@ import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
-import io.synap.server.data.collection.RespCollectionCommands;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.collection.ResumableCommand;
 import io.synap.server.data.collection.StreamedReplyElements;
-import io.synap.server.data.kv.KvService;
-import io.synap.server.data.queue.QueueBatchReceiver;
-import io.synap.server.data.queue.QueueService;
+import io.synap.server.data.notify.KeyspaceEventType;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
@@ -30,15 +26,14 @@ import org.jspecify.annotations.Nullable;
  * The command that is being executed, with its arguments, connection and reply. Confined to one event loop, which
  * reuses it; a handler must not keep it or its arguments after it returns.
  */
-final class RespCommandContext implements RespCommandRequest {
+public final class RespCommandContext {
     /** Arguments whose {@link Argument} is reused from call to call; names are among the first ones. */
     private static final int REUSED_ARGUMENTS = 16;
 
     private final Argument[] reused = new Argument[REUSED_ARGUMENTS];
     private final RespEventLoop loop;
     private final RespReplyEncoder reply;
-    private final KvService kv;
-    private final QueueBatchReceiver receiver;
+    private final ShardAccessor access;
     private RespArguments arguments = new RespArguments();
     private @Nullable RespCaller caller;
     private String name = "";
@@ -50,11 +45,10 @@ final class RespCommandContext implements RespCommandRequest {
     private int named;
     private ResourceAccessFilter allowed = ResourceAccessFilter.ALL;
 
-    RespCommandContext(RespEventLoop loop, RespReplyEncoder reply, KvService kv, QueueBatchReceiver receiver) {
+    RespCommandContext(RespEventLoop loop, RespReplyEncoder reply) {
         this.loop = loop;
         this.reply = reply;
-        this.kv = kv;
-        this.receiver = receiver;
+        this.access = loop.access();
         Arrays.setAll(reused, Argument::new);
     }
 
@@ -96,7 +90,7 @@ final class RespCommandContext implements RespCommandRequest {
 
     /** A call for the commands within this one. */
     RespCommandContext nested() {
-        return new RespCommandContext(loop, reply, kv, receiver);
+        return new RespCommandContext(loop, reply);
     }
 
     /** Calls the handler of the command that has started. */
@@ -120,38 +114,24 @@ final class RespCommandContext implements RespCommandRequest {
         return loop;
     }
 
-    @Override
     public RespReplyEncoder reply() {
         return reply;
     }
 
-    KvService kv() {
-        return kv;
-    }
-
-    QueueService queues() {
-        return receiver.commands();
-    }
-
-    QueueBatchReceiver receiver() {
-        return receiver;
-    }
-
-    @Override
     public ShardAccessor access() {
-        return kv.access();
+        return access;
     }
 
     RespCaller caller() {
         return Objects.requireNonNull(caller);
     }
 
-    @Override
+    /** Whether the command is a part of a transaction or script. Then it must not wait or continue later. */
     public boolean isAtomic() {
         return atomic;
     }
 
-    @Override
+    /** Whether keys that the arguments do not name must have the slot of those that they name. */
     public boolean needsOneSlot() {
         return caller().client().isClusterAware() || !access().groups().servesAll();
     }
@@ -173,7 +153,6 @@ final class RespCommandContext implements RespCommandRequest {
     }
 
     /** The command's name in error messages; a subcommand follows a bar, as in {@code client|list}. */
-    @Override
     public String name() {
         return name;
     }
@@ -184,22 +163,19 @@ final class RespCommandContext implements RespCommandRequest {
         caller().client().executing(full);
     }
 
-    @Override
     public int count() {
         return arguments.count();
     }
 
-    @Override
     public long address(int index) {
         return arguments.address(index);
     }
 
-    @Override
     public int length(int index) {
         return arguments.length(index);
     }
 
-    @Override
+    /** An argument as a range; valid until the next call. */
     public NativeRange argument(int index) {
         return index < REUSED_ARGUMENTS ? reused[index] : new Argument(index);
     }
@@ -210,7 +186,7 @@ final class RespCommandContext implements RespCommandRequest {
         return argument(index);
     }
 
-    @Override
+    /** Whether an argument is this word, in any case. */
     public boolean is(int index, String upper) {
         return arguments.is(index, upper);
     }
@@ -221,7 +197,6 @@ final class RespCommandContext implements RespCommandRequest {
     }
 
     /** An argument of ASCII characters; each other byte becomes one character. */
-    @Override
     public String text(int index) {
         return arguments.latin1(index);
     }
@@ -255,7 +230,6 @@ final class RespCommandContext implements RespCommandRequest {
      *
      * @throws SynapException KEY_TOO_LARGE if it is too long, NO_PERMISSION if the client may not use it in this command
      */
-    @Override
     public long key(int index) {
         if (!allowed.isAll()) {
             allowed.require(argument(index));
@@ -266,12 +240,12 @@ final class RespCommandContext implements RespCommandRequest {
         return arguments.address(index);
     }
 
-    @Override
+    /** @throws SynapException NO_PERMISSION if the client may not read this key, which need not be an argument */
     public void requireReadable(NativeRange key) {
         allowed.rights().require(PermissionDomain.KV, Permission.READ, key);
     }
 
-    @Override
+    /** @throws SynapException NOT_INTEGER */
     public long integer(int index) {
         long address = arguments.address(index);
         int length = arguments.length(index);
@@ -282,7 +256,6 @@ final class RespCommandContext implements RespCommandRequest {
     }
 
     /** A 64-bit integer, or the other value if the argument is not one. */
-    @Override
     public long integerOr(int index, long otherwise) {
         long address = arguments.address(index);
         int length = arguments.length(index);
@@ -310,7 +283,7 @@ final class RespCommandContext implements RespCommandRequest {
         return Math.min(timeout, Long.MAX_VALUE - access().now());
     }
 
-    @Override
+    /** Whether two arguments have the same bytes. */
     public boolean same(int left, int right) {
         return length(left) == length(right) && RawMemory.same(address(left), address(right), length(left));
     }
@@ -337,7 +310,7 @@ final class RespCommandContext implements RespCommandRequest {
         return taken;
     }
 
-    @Override
+    /** Whether the log has space for this size. If not, the handler must return, and is called again. */
     public boolean hasLogSpace(long bytes) {
         // A command that has waited checks before each attempt.
         postponed = waiter == null && !access().hasLogSpace(bytes);
@@ -351,7 +324,6 @@ final class RespCommandContext implements RespCommandRequest {
      * Counts steps of about a microsecond each, and returns whether other connections have their turn. Then the command
      * must return, and is called again to continue with its {@link #progress}.
      */
-    @Override
     public boolean isSliceOver(int steps) {
         postponed = !atomic && progress().isSliceOver(steps);
         if (postponed) {
@@ -360,7 +332,7 @@ final class RespCommandContext implements RespCommandRequest {
         return postponed;
     }
 
-    @Override
+    /** Executes the rest of the command in steps, and closes them. Other clients are served in between, unless it is atomic. */
     public void run(ResumableCommand steps) {
         boolean continues = false;
         try {
@@ -376,8 +348,8 @@ final class RespCommandContext implements RespCommandRequest {
         }
     }
 
-    /** Executes a handler of collections, or continues its steps. */
-    void executeOrContinue(RespCollectionCommands.Handler handler) {
+    /** Executes a handler, or continues the steps that it has passed to {@link #run}. */
+    void executeOrContinue(RespCommandHandler handler) {
         ResumableCommand started = progress == null ? null : progress.takeSteps();
         if (started == null) {
             handler.execute(this);
@@ -386,7 +358,7 @@ final class RespCommandContext implements RespCommandRequest {
         }
     }
 
-    @Override
+    /** Ends the reply with elements, and closes them. A connection gets them as fast as its client reads. */
     public void stream(StreamedReplyElements elements) {
         if (hasConnection() && !loop.atomic().isCapturing()) {
             RespReplyEncoder chunk = loop.newReply(reply.isResp3());
@@ -399,14 +371,23 @@ final class RespCommandContext implements RespCommandRequest {
         }
     }
 
-    @Override
+    /**
+     * Called when the reply is complete, before the write that removes what it returns.
+     *
+     * @throws SynapException if the transport cannot deliver it
+     */
     public void reserveReply() {
         if (caller instanceof InProcessRespCaller local && !loop.atomic().isCapturing()) {
             local.reserve(reply);
         }
     }
 
-    @Override
+    /**
+     * Waits until one of the keys between two arguments has this type, and then calls the handler again. The reply is a null array at the
+     * timeout, and at once if the command cannot wait.
+     *
+     * @param timeoutMillis 0 for none
+     */
     public void block(ValueType type, int firstKey, int lastKey, long timeoutMillis) {
         if (!hasConnection() || atomic) {
             reply.nullArray();
@@ -415,7 +396,7 @@ final class RespCommandContext implements RespCommandRequest {
         }
     }
 
-    @Override
+    /** The place of the command among those that {@link #block}; null when its handler is called for the first time. */
     public BlockedClientRegistry.@Nullable Waiter waiter() {
         return waiter;
     }
@@ -429,7 +410,7 @@ final class RespCommandContext implements RespCommandRequest {
         return postponed;
     }
 
-    @Override
+    /** Counts the command as a read of a key that does not exist. */
     public void missed() {
         missed = true;
     }
@@ -452,7 +433,7 @@ final class RespCommandContext implements RespCommandRequest {
         }
     }
 
-    @Override
+    /** Replies with the error if an operation was rejected, and returns whether it was. */
     public boolean rejected(OperationOutcome outcome) {
         ErrorCode error = outcome.rejection();
         if (error == null) {
@@ -482,7 +463,7 @@ final class RespCommandContext implements RespCommandRequest {
         }
     }
 
-    @Override
+    /** The error for a wrong number of arguments. */
     public SynapException arity() {
         return arity(name);
     }
@@ -491,8 +472,13 @@ final class RespCommandContext implements RespCommandRequest {
         return new SynapException(ErrorCode.WRONG_ARITY, "wrong number of arguments for '" + name + "' command");
     }
 
-    @Override
+    /** The error for a deadline that is out of range. */
     public SynapException invalidExpire() {
         return new SynapException(ErrorCode.INVALID_EXPIRE, "invalid expire time in '" + name + "' command");
+    }
+
+    /** Names the event of the next write, for notifications and the change feed. */
+    public void event(KeyspaceEventType event) {
+        access().event(event);
     }
 }

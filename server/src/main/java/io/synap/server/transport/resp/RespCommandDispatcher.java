@@ -11,6 +11,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.RedisAddress;
 import io.synap.server.core.topology.ShardNotServedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,9 +23,6 @@ import org.slf4j.LoggerFactory;
  */
 final class RespCommandDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(RespCommandDispatcher.class);
-
-    /** The maximum size of an operation in the log, in addition to its arguments. */
-    private static final int OPERATION_OVERHEAD_BYTES = 96;
 
     private final RespCommandTable commands;
     private final RespCommandContext call;
@@ -109,7 +107,7 @@ final class RespCommandDispatcher {
         RespClientState client = connection.client();
         if (command == null) {
             metrics.invalid();
-        } else if (failed || !RespTransactionCommands.isQueued(client, command)) {
+        } else if (failed || !command.isQueued(client)) {
             call.count(command, failed);
             if (command.accepts(arguments.count())) {
                 slow.endCommand(connection, command, arguments);
@@ -128,8 +126,8 @@ final class RespCommandDispatcher {
     private void refuse(RespClientState client, @Nullable RespCommandEntry command, SynapException reason) {
         SynapException error = reason.code() == ErrorCode.CROSS_SLOT ? CrossSlotCheck.refusal() : reason;
         MultiExecTransaction transaction = client.transaction();
-        if (command != null && RespTransactionCommands.isExec(command)) {
-            RespTransactionCommands.abort(client, reply, error);
+        if (command != null && command.isExec()) {
+            MultiExecTransaction.abort(client, reply, error);
             return;
         }
         if (transaction != null) {
@@ -152,7 +150,7 @@ final class RespCommandDispatcher {
         MultiExecTransaction transaction = connection.client().transaction();
         try {
             access.beginCommand();
-            if (transaction != null && RespTransactionCommands.isQueued(connection.client(), command)) {
+            if (transaction != null && command.isQueued(connection.client())) {
                 transaction.add(call, command);
                 reply.simple("QUEUED");
                 return true;
@@ -207,8 +205,7 @@ final class RespCommandDispatcher {
         SlicedCommandProgress started = connection.input().progress();
         return started != null
                 ? started.gatheredBytes() > ConnectionBufferAccounting.SPARED_BYTES
-                : command.changesAndReturns(arguments)
-                        && !RespTransactionCommands.isQueued(connection.client(), command);
+                : command.changesAndReturns(arguments) && !command.isQueued(connection.client());
     }
 
     /**
@@ -233,8 +230,10 @@ final class RespCommandDispatcher {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
         LeaderTracker leadership = node.leadership();
-        if (isRedirected(connection, command) && leadership != null && leadership.otherLeader() != null) {
-            RespClusterCommands.redirect(node, command.spec().keys(), arguments);
+        LeaderTracker.Server leader = leadership == null ? null : leadership.otherLeader();
+        if (leader != null && isRedirected(connection, command)) {
+            int slot = Math.max(0, ShardRedirectCheck.firstSlot(command.spec().keys(), arguments));
+            throw new SynapException(ErrorCode.MOVED, slot + " " + RedisAddress.of(leader));
         }
         return true;
     }
@@ -257,10 +256,10 @@ final class RespCommandDispatcher {
     }
 
     private boolean needsLeader(RespClientState client, RespCommandEntry command, RespArguments arguments) {
-        if (command.lowerName().equals("multi") || RespTrackingCommands.turnsOn(command, arguments)) {
+        if (command.lowerName().equals("multi") || command.turnsTrackingOn(arguments)) {
             return !client.isClusterAware() && LeaderForwardingPolicy.forwards(node, client);
         }
-        return RespAclCommands.isAboutUsers(command, arguments)
+        return command.isAboutUsers(arguments)
                 ? LeaderForwardingPolicy.forwards(node, client)
                 : LeaderForwardingPolicy.isForLeader(node, command.spec(), client);
     }
@@ -300,16 +299,11 @@ final class RespCommandDispatcher {
             connection.stops().awaitMemory();
             return true;
         }
-        if (command.writes() && !access.hasLogSpace(logBytes(arguments))) {
+        if (command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(arguments))) {
             connection.stops().awaitLog();
             return true;
         }
         return false;
-    }
-
-    /** The space that the log must have before a command that writes. */
-    static long logBytes(RespArguments arguments) {
-        return arguments.bytesFrom(1) + (long) OPERATION_OVERHEAD_BYTES * arguments.count();
     }
 
     private void endProgress(RespConnection connection) {

@@ -1,15 +1,40 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.command.CommandFamily;
+import io.synap.server.core.command.CommandFlag;
 import io.synap.server.core.command.CommandSpec;
+import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** A command of the Redis protocol: its index in the catalogue, its name in error messages, and its handler. */
 public record RespCommandEntry(
         int index, CommandSpec spec, String lowerName, boolean writes, RespCommandHandler handler) {
+    /** The maximum size of an operation in the log, in addition to its arguments. */
+    private static final int OPERATION_OVERHEAD_BYTES = 96;
+
+    /** The commands that a subscriber can use with RESP2; replies to others would look like messages. */
+    private static final Set<String> WHILE_SUBSCRIBED = Set.of(
+            "SUBSCRIBE",
+            "UNSUBSCRIBE",
+            "PSUBSCRIBE",
+            "PUNSUBSCRIBE",
+            "SSUBSCRIBE",
+            "SUNSUBSCRIBE",
+            "PING",
+            "QUIT",
+            "RESET");
+
+    private static final List<String> ABOUT_USERS = List.of("USERS", "LIST", "GETUSER", "SETUSER", "DELUSER");
+
+    /** The commands that are executed at once after MULTI. */
+    private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
+
     /**
      * Whether the number of arguments is valid, including the name. SPUBLISH of the original Synap protocol has one
-     * more argument than that of Redis, see {@link RespCompatStreamCommands#publish}.
+     * more argument than that of Redis.
      */
     boolean accepts(int arguments) {
         return spec.accepts(arguments) || (arguments == 4 && lowerName.equals("spublish"));
@@ -30,7 +55,42 @@ public record RespCommandEntry(
 
     /** Whether it is refused to subscribers that use RESP2. Subcommands check this themselves. */
     boolean isRefusedToSubscribers() {
-        return !(handler instanceof SubcommandDispatcher)
-                && !RespPubSubCommands.WHILE_SUBSCRIBED.contains(spec.redisName());
+        return !(handler instanceof SubcommandDispatcher) && !WHILE_SUBSCRIBED.contains(spec.redisName());
+    }
+
+    /** Whether it is a subcommand of ACL that shows or changes users, which the leader of a cluster knows first. */
+    boolean isAboutUsers(RespArguments arguments) {
+        return lowerName.equals("acl")
+                && arguments.count() > 1
+                && ABOUT_USERS.stream().anyMatch(name -> arguments.is(1, name));
+    }
+
+    boolean turnsTrackingOn(RespArguments arguments) {
+        return lowerName.equals("client")
+                && arguments.count() > 2
+                && arguments.is(1, "TRACKING")
+                && arguments.is(2, "ON");
+    }
+
+    /** Whether the transaction of the client queues it. */
+    boolean isQueued(RespClientState client) {
+        return client.transaction() != null && !NOT_QUEUED.contains(lowerName);
+    }
+
+    boolean isExec() {
+        return lowerName.equals("exec");
+    }
+
+    boolean isScriptThatMayWrite() {
+        return spec.family() == CommandFamily.SCRIPT && spec.keys().any() && !spec.has(CommandFlag.READONLY);
+    }
+
+    /** The space that the log must have before a command that writes. */
+    static long logBytes(RespArguments arguments) {
+        return arguments.bytesFrom(1) + (long) OPERATION_OVERHEAD_BYTES * arguments.count();
+    }
+
+    static SynapException notAllowedInTransaction() {
+        return RespCommandContext.error("Command not allowed inside a transaction");
     }
 }

@@ -2,6 +2,6 @@ package io.synap.server.transport.resp;
 
 /** Executes one command: writes exactly one reply or suspends the connection. */
 @FunctionalInterface
-interface RespCommandHandler {
+public interface RespCommandHandler {
     void execute(RespCommandContext call);
 }

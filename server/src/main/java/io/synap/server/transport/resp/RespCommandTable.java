@@ -6,90 +6,38 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.CommandFlag;
 import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.node.DatabaseService;
-import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.data.collection.CollectionAccessor;
-import io.synap.server.data.collection.RespCollectionCommands;
-import io.synap.server.data.collection.bits.RespBitmapCommands;
-import io.synap.server.data.collection.sorted.RespSortedSetCommands;
-import io.synap.server.data.stream.SharedGroupService;
-import io.synap.server.data.stream.StreamService;
 import java.util.Locale;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The commands of one event loop by name. Confined to that loop. */
-final class RespCommandTable {
+public final class RespCommandTable {
     private static final int NAME_SHOWN_MAX = 128;
-    private final CaseInsensitiveNameTable<RespCommandEntry> commands = new CaseInsensitiveNameTable<>();
+    private final CaseInsensitiveNameTable<RespCommandEntry> commands;
+    private final BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> decorator;
 
-    /** Creates the handlers of all commands for one event loop. */
-    static RespCommandTable create(
-            RespSharedState shared, RespReplyEncoder reply, ShardAccessor access, RespCommandMetrics metrics) {
-        RespCommandTable table = new RespCommandTable();
-        StreamService rooms =
-                new StreamService(access, shared.settings().streams().eventBytesMax()).onAppended(metrics::appended);
-        new RespStringCommands(reply).register(table);
-        new RespStringSetCommands(reply).register(table);
-        new RespRateLimitCommands().register(table);
-        new RespKeyCommands().register(table);
-        new RespDatabaseCommands(new DatabaseService(shared.node(), access)).register(table);
-        new RespKeyspaceCommands(shared.node().newRandom()).register(table);
-        RespCollectionCommands.Table collections =
-                (name, handler) -> table.add(name, call -> call.executeOrContinue(handler));
-        RespBitmapCommands.register(collections);
-        CollectionAccessor keys = new CollectionAccessor(shared.node().newRandom());
-        RespCollectionCommands.register(collections, keys);
-        RespSortedSetCommands.register(collections, keys);
-        new RespDumpCommands(access, shared).register(table);
-        new RespObjectCommands().register(table);
-        addRooms(table, shared, rooms, metrics);
-        new RespQueueAdminCommands().register(table);
-        new RespQueuePublishCommands().register(table);
-        new RespQueueReceiveCommand().register(table);
-        new RespQueueAckCommands().register(table);
-        new RespQueueDeadLetterCommands().register(table);
-        RespTransactionCommands.register(table);
-        new RespConnectionCommands().register(table);
-        new RespAuthCommands(shared.control().authenticator()).register(table);
-        new RespAclCommands(shared.admin().accounts()).register(table);
-        new RespClientCommands(shared).register(table);
-        new RespIntrospectionCommands().register(table);
-        RespReplicationCommands replication = new RespReplicationCommands(shared);
-        replication.register(table);
-        new RespInfoCommand(shared, replication).register(table);
-        new RespConfigCommands(shared).register(table);
-        new RespServerCommands(shared).register(table);
-        table.add("MONITOR", shared.monitors()::begin);
-        new RespPersistenceCommands(shared).register(table);
-        new RespClusterCommands(shared.node()).register(table);
-        ScriptRunner runner = new ScriptRunner(shared.scripts(), shared.node().newRandom());
-        new RespScriptCommands(shared.scripts(), runner).register(table);
-        new RespFunctionCommands(shared.scripts(), runner).register(table);
-        new RespWaitCommands(shared.node()).register(table);
-        table.requireComplete();
-        return table;
+    RespCommandTable() {
+        this(new CaseInsensitiveNameTable<>(), (_, handler) -> handler);
     }
 
-    private static void addRooms(
-            RespCommandTable table, RespSharedState shared, StreamService rooms, RespCommandMetrics metrics) {
-        RespStreamReader reader = new RespStreamReader(rooms.access());
-        new RespStreamCommands(rooms, reader).register(table);
-        new RespXReadCommand(reader).register(table);
-        RespCompatStreamCommands published = new RespCompatStreamCommands(rooms, reader, shared);
-        published.register(table);
-        new RespPubSubCommands(shared.pubSub(), published).register(table);
-        new RespXInfoCommand(reader).register(table);
-        SharedGroupService groups = new SharedGroupService(
-                rooms.access(), shared.settings().streams().groups());
-        groups.deliveries().onProcessed(metrics::processed);
-        RespConsumerGroupContext scope = new RespConsumerGroupContext(groups, reader, shared);
-        new RespXGroupCommands(scope).register(table);
-        new RespXReadGroupCommand(scope).register(table);
-        new RespStreamPendingCommands(scope).register(table);
-        new RespStreamClaimCommands(scope).register(table);
+    private RespCommandTable(
+            CaseInsensitiveNameTable<RespCommandEntry> commands,
+            BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> decorator) {
+        this.commands = commands;
+        this.decorator = decorator;
     }
 
-    void add(String respName, RespCommandHandler handler) {
+    /** A view of this table that wraps each handler when it is added. */
+    public RespCommandTable decorated(BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> wrapper) {
+        return new RespCommandTable(commands, (spec, handler) -> decorator.apply(spec, wrapper.apply(spec, handler)));
+    }
+
+    /** A view of this table for handlers that can start a {@link ResumableCommand}. */
+    public RespCommandTable resumable() {
+        return decorated((_, handler) -> call -> call.executeOrContinue(handler));
+    }
+
+    public void add(String respName, RespCommandHandler handler) {
         int index = CommandCatalogue.indexOf(respName);
         CommandSpec spec = CommandCatalogue.ALL.get(index);
         commands.put(
@@ -99,10 +47,10 @@ final class RespCommandTable {
                         spec,
                         respName.toLowerCase(Locale.ROOT),
                         spec.has(CommandFlag.WRITE),
-                        RespQueueAdminCommands.authorized(spec, handler)));
+                        decorator.apply(spec, handler)));
     }
 
-    private void requireComplete() {
+    void requireComplete() {
         for (CommandSpec spec : CommandCatalogue.ALL) {
             String name = spec.redisName();
             if (!name.isEmpty() && commands.get(name) == null) {

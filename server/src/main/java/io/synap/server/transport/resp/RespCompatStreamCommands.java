@@ -15,6 +15,7 @@ import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import java.nio.charset.StandardCharsets;
 
@@ -30,15 +31,15 @@ final class RespCompatStreamCommands {
 
     private final StreamService rooms;
     private final RespStreamReader reader;
-    private final RespSharedState shared;
+    private final StreamLimits limits;
     private final EventCopyBuffer batch;
     private final EventFieldCursor fields = new EventFieldCursor();
 
-    RespCompatStreamCommands(StreamService rooms, RespStreamReader reader, RespSharedState shared) {
+    RespCompatStreamCommands(StreamService rooms, RespStreamReader reader, StreamLimits limits) {
         this.rooms = rooms;
         this.reader = reader;
         this.batch = new EventCopyBuffer(reader.access());
-        this.shared = shared;
+        this.limits = limits;
     }
 
     void register(RespCommandTable table) {
@@ -62,7 +63,7 @@ final class RespCompatStreamCommands {
         boolean isMissing = reader.open(room.toArray()) == null;
         reader.close();
         if (isMissing) {
-            shared.settings().streams().ensureRoom(shared.node().engine());
+            limits.ensureRoom(call.loop().node().engine());
         }
         return rooms.configure(room, mode, UNCHANGED);
     }

@@ -13,9 +13,9 @@ final class RespConfigCommands {
     private final RespAdminOperations admin;
     private final RespSharedState shared;
 
-    RespConfigCommands(RespSharedState shared) {
+    RespConfigCommands(RespSharedState shared, RespAdminOperations admin) {
         this.shared = shared;
-        this.admin = shared.admin();
+        this.admin = admin;
     }
 
     void register(RespCommandTable table) {

@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.TcpTunnel;
@@ -24,7 +25,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     private boolean inBatch;
     private boolean leaderMissing;
     /** Created when first needed, since most clients never subscribe. */
-    private @Nullable RespPubSubSubscriber subscriptions;
+    private @Nullable RespPushBuffer subscriptions;
 
     /** @param context of the handler of Vert.x, so that output does not pass through Vert.x */
     RespConnection(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
@@ -33,7 +34,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
         this.client = client;
         this.stops = new ConnectionBlockReasons(this, context.executor());
         this.output = new ConnectionOutput(loop, context, client);
-        this.buffers = new ConnectionBufferAccounting(context.channel(), loop.shared(), client.id());
+        this.buffers = loop.shared().newAccounting(context.channel(), client.id());
         int requestBytesMax = loop.settings().limits().requestBytesMax();
         this.input =
                 new ConnectionInput(this, new RequestBuffer(context.alloc(), buffers::trustedBytes, requestBytesMax));
@@ -51,6 +52,10 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
 
     ConnectionBufferAccounting buffers() {
         return buffers;
+    }
+
+    ByteBufAllocator allocator() {
+        return context.alloc();
     }
 
     ConnectionInput input() {
@@ -324,10 +329,10 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     }
 
     /** The subscriptions of this connection. */
-    RespPubSubSubscriber subscriptions() {
-        RespPubSubSubscriber own = subscriptions;
+    RespPushBuffer subscriptions() {
+        RespPushBuffer own = subscriptions;
         if (own == null) {
-            own = new RespPubSubSubscriber(this, loop.shared().pubSub(), context.alloc());
+            own = loop.pushBuffers().create(this);
             subscriptions = own;
         }
         return own;
@@ -342,7 +347,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     }
 
     /** Sends messages after all earlier output; called outside of a batch. */
-    void push(RespPubSubSubscriber own) {
+    void push(RespPushBuffer own) {
         try {
             own.writeTo(output);
             drain();
@@ -392,7 +397,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
             }
             releaseUnusedPermits();
             if (buffers.isStalled(
-                    nowMillis, output.written(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
+                    nowMillis, client.bytesOut(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
                 throw new BufferLimitException("resp.output_stall_seconds");
             }
         } catch (BufferLimitException limit) {

@@ -26,7 +26,7 @@ final class RespConnectionCommands {
     }
 
     private static void select(RespCommandContext call) {
-        int database = RespDatabaseCommands.number(call.smallInteger(1));
+        int database = RespKeyArguments.database(call.smallInteger(1));
         call.caller().client().select(database);
         call.access().select(database);
         call.reply().ok();

@@ -8,6 +8,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.data.stream.SharedGroupService;
 import io.synap.server.data.stream.group.DeliveryCopyBuffer;
 import org.jspecify.annotations.Nullable;
@@ -16,14 +17,23 @@ import org.jspecify.annotations.Nullable;
 final class RespConsumerGroupContext {
     private final SharedGroupService commands;
     private final RespStreamReader reader;
-    private final RespSharedState shared;
+    private final DataNode node;
     private final DeliveryCopyBuffer batch;
 
-    RespConsumerGroupContext(SharedGroupService commands, RespStreamReader reader, RespSharedState shared) {
+    RespConsumerGroupContext(SharedGroupService commands, RespStreamReader reader, DataNode node) {
         this.commands = commands;
         this.batch = new DeliveryCopyBuffer(commands.access());
         this.reader = reader;
-        this.shared = shared;
+        this.node = node;
+    }
+
+    /** Adds the commands that share this state. */
+    public void register(RespCommandTable table) {
+        new RespXInfoCommand(reader).register(table);
+        new RespXGroupCommands(this).register(table);
+        new RespXReadGroupCommand(this).register(table);
+        new RespStreamPendingCommands(this).register(table);
+        new RespStreamClaimCommands(this).register(table);
     }
 
     SharedGroupService commands() {
@@ -34,14 +44,10 @@ final class RespConsumerGroupContext {
         return reader;
     }
 
-    RespSharedState shared() {
-        return shared;
-    }
-
     /** Returns the empty batch, with memory for deliveries of a room's events. */
     DeliveryCopyBuffer batch(NativeRange room, int countMax) {
         int shard = HashSlots.shardOf(room.address(), room.length());
-        ShardStreamStore space = shared.node().engine().shard(shard).streams();
+        ShardStreamStore space = node.engine().shard(shard).streams();
         batch.begin(space, countMax, commands.limits().readBytesMax());
         return batch;
     }
@@ -77,11 +83,6 @@ final class RespConsumerGroupContext {
         return new SynapException(
                 ErrorCode.GROUP_NOT_FOUND,
                 "No such consumer group '" + text(call, group) + "' for key name '" + text(call, room) + "'");
-    }
-
-    static SynapException wrongForm(RespCommandContext call, String container) {
-        return RespCommandContext.error("unknown subcommand or wrong number of arguments for '"
-                + RespCommandTable.cText(call.arguments(), 1, 128) + "'. Try " + container + " HELP.");
     }
 
     private static String text(RespCommandContext call, int argument) {

@@ -1,7 +1,5 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.server.core.node.DatabaseService;
 
@@ -37,7 +35,10 @@ final class RespDatabaseCommands {
     private void swap(RespCommandContext call) {
         int one = index(call, 1, "first");
         int other = index(call, 2, "second");
-        databases.swap(number(one), number(other), call.allowed().rights());
+        databases.swap(
+                RespKeyArguments.database(one),
+                RespKeyArguments.database(other),
+                call.allowed().rights());
         call.reply().ok();
     }
 
@@ -47,13 +48,5 @@ final class RespDatabaseCommands {
             throw RespCommandContext.error("invalid " + which + " DB index");
         }
         return (int) index;
-    }
-
-    /** @throws SynapException DB_OUT_OF_RANGE if no database has this number */
-    static int number(int wanted) {
-        if (wanted < 0 || wanted >= EncodedOperation.DATABASES) {
-            throw new SynapException(ErrorCode.DB_OUT_OF_RANGE);
-        }
-        return wanted;
     }
 }

@@ -11,9 +11,10 @@ import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.RespPrefixedException;
 import io.synap.server.data.dump.KeyDumpRestorer;
 import io.synap.server.data.dump.KeyDumpSerializer;
+import io.synap.server.data.stream.StreamLimits;
 
 /** DUMP and RESTORE. Confined to one event loop. */
-final class RespDumpCommands {
+public final class RespDumpCommands {
 
     private static final int FREQUENCY_MAX = 255;
 
@@ -26,16 +27,16 @@ final class RespDumpCommands {
 
     private long frequency;
 
-    RespDumpCommands(ShardAccessor access, RespSharedState shared) {
+    public RespDumpCommands(RespEventLoop loop, StreamLimits streams) {
         restore = new KeyDumpRestorer(
-                access,
-                shared.node().engine(),
-                shared.settings().streams(),
-                shared.settings().limits().bulkBytesMax());
+                loop.access(),
+                loop.node().engine(),
+                streams,
+                loop.settings().limits().bulkBytesMax());
     }
 
-    void register(RespCommandTable table) {
-        table.add("DUMP", call -> call.executeOrContinue(request -> request.run(new KeyDumpSerializer())));
+    public void register(RespCommandTable table) {
+        table.resumable().add("DUMP", call -> call.run(new KeyDumpSerializer()));
         table.add("RESTORE", this::restore);
     }
 

@@ -16,11 +16,6 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
-import io.synap.server.data.kv.KvService;
-import io.synap.server.data.pubsub.PubSubDispatcher;
-import io.synap.server.data.queue.QueueBatchReceiver;
-import io.synap.server.data.queue.QueueLimits;
-import io.synap.server.data.queue.QueueService;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -29,19 +24,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The requests of one read of a socket are a batch: they share one time, one check of the log and one flush.
  */
-final class RespEventLoop {
+public final class RespEventLoop {
     /** After this amount of output a batch ends and the output is sent. */
     private static final int SLICE_BYTES = 128 * 1024;
-
-    /** No message is added to a reply with this size. */
-    private static final long RECEIVE_BYTES = 8L << 20;
 
     private final RespSharedState shared;
     private final RespSettings settings;
     private final EventExecutor eventLoop;
     private final ShardAccessor access;
-    private final PubSubDispatcher pubSub;
-    private final RespPushEncoder pushes = new RespPushEncoder();
     private final LogSyncBarrier gate;
     private final ReplicaAckBarrier replicas;
     private final RespCommandMetrics metrics;
@@ -60,7 +50,8 @@ final class RespEventLoop {
 
     private final RespCommandContext call;
     private final AtomicCommandExecutor atomic;
-    private final RespCommandTable commands;
+    private final RespCommandTable commands = new RespCommandTable();
+    private RespPushBuffer.@Nullable Factory pushBuffers;
 
     private long commandCount;
     /** The log position of the last write that belongs to a connection's client. */
@@ -83,7 +74,6 @@ final class RespEventLoop {
         this.metrics = metrics;
         this.tunnels = tunnels;
         this.access = access;
-        this.pubSub = shared.pubSub().loop(eventLoop);
         this.gate = new LogSyncBarrier(shared.node(), eventLoop);
         this.replicas = new ReplicaAckBarrier(shared.node(), eventLoop);
         this.tracing = metrics.tracing();
@@ -91,16 +81,14 @@ final class RespEventLoop {
         this.reply = new RespReplyEncoder(allocator, new ReplySizeLimit(access, tunnels != null));
         reply.limit(settings.outputBytesMax());
         reply.countErrorsIn(counts, metrics);
-        this.commands = RespCommandTable.create(shared, reply, access, metrics);
         this.fastPath = new FastPath(access, shared.control(), commands, reply, metrics, counts, settings);
         this.parsers = new RespParserPool(settings.limits());
         this.slow = new SlowCommandTimer(shared, settings.limits(), counts);
-        QueueLimits limits = settings.queues();
-        var receiver =
-                new QueueBatchReceiver(new QueueService(access, limits), RECEIVE_BYTES, limits.messageBytesMax());
-        this.call = new RespCommandContext(this, reply, new KvService(access), receiver);
+        this.call = new RespCommandContext(this, reply);
         this.atomic = new AtomicCommandExecutor(this, reply);
         this.dispatcher = new RespCommandDispatcher(this, commands, call);
+        shared.handlers().register(this);
+        commands.requireComplete();
         this.connections = new ConnectionTimeoutSweeper(this);
         this.flushes = new ReplyFlushQueue(eventLoop);
     }
@@ -144,16 +132,17 @@ final class RespEventLoop {
         return call;
     }
 
-    RespCommandTable commands() {
+    public RespCommandTable commands() {
         return commands;
     }
 
-    PubSubDispatcher pubSub() {
-        return pubSub;
+    RespPushBuffer.Factory pushBuffers() {
+        return Objects.requireNonNull(pushBuffers);
     }
 
-    RespPushEncoder pushes() {
-        return pushes;
+    /** Must be called while the handlers are registered. */
+    public void pushBuffers(RespPushBuffer.Factory factory) {
+        pushBuffers = factory;
     }
 
     RespCommandMetrics metrics() {
@@ -177,7 +166,7 @@ final class RespEventLoop {
         return pauses;
     }
 
-    DataNode node() {
+    public DataNode node() {
         return shared.node();
     }
 
@@ -471,7 +460,8 @@ final class RespEventLoop {
             parser.reset();
             if (malformed.code() == ErrorCode.WRONG_PROTOCOL) {
                 metrics.wrongProtocol();
-                shared.wrongProtocolLog().refused(connection.client());
+                shared.wrongProtocolLog()
+                        .refused(connection.client().id(), connection.client().address());
                 connection.closeWhenSent();
             } else {
                 connection.refuseRest();

@@ -86,7 +86,7 @@ final class RespFunctionCommands {
         return call -> {
             call.allowed().rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
             if (call.access().isInTransaction()) {
-                throw MultiExecTransaction.notAllowed();
+                throw RespCommandEntry.notAllowedInTransaction();
             }
             call.access().ensureServing();
             handler.execute(call);

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** INFO in the format of Redis. Confined to one event loop. */
 final class RespInfoCommand {
@@ -36,10 +37,18 @@ final class RespInfoCommand {
             SECTIONS.stream().filter(each -> !each.equals("commandstats")).toList();
     private static final double MEBIBYTE = 1024.0 * 1024.0;
 
+    private final RespAdminOperations admin;
+    private final Consumer<Map<String, Object>> familyStats;
     private final RespSharedState shared;
     private final RespReplicationCommands replication;
 
-    RespInfoCommand(RespSharedState shared, RespReplicationCommands replication) {
+    RespInfoCommand(
+            RespSharedState shared,
+            RespReplicationCommands replication,
+            RespAdminOperations admin,
+            Consumer<Map<String, Object>> familyStats) {
+        this.admin = admin;
+        this.familyStats = familyStats;
         this.replication = replication;
         this.shared = shared;
     }
@@ -92,7 +101,7 @@ final class RespInfoCommand {
             case "cluster" -> lines.put("cluster_enabled", shared.node().leadership() == null ? 0 : 1);
             default -> keyspace(lines, call);
         }
-        shared.admin().info(name, lines::put);
+        admin.info(name, lines::put);
         InfoPermissionFilter.visible(lines, call.allowed().rights())
                 .forEach((field, value) ->
                         text.append(field).append(':').append(value).append("\r\n"));
@@ -128,7 +137,7 @@ final class RespInfoCommand {
 
     private long blocked() {
         return shared.clients().all().stream()
-                .filter(RespClientCommands::isWaiting)
+                .filter(RespClientListEntry::isWaiting)
                 .count();
     }
 
@@ -177,7 +186,7 @@ final class RespInfoCommand {
     private void persistence(Map<String, Object> lines) {
         boolean kept = shared.node().synced() != Long.MAX_VALUE;
         lines.put("loading", shared.node().role() == ReplicationRole.LOADING ? 1 : 0);
-        lines.put("rdb_last_save_time", shared.lastSaveSeconds());
+        lines.put("rdb_last_save_time", shared.lastSaveSeconds(admin.lastSnapshotMillis()));
         lines.put("aof_enabled", kept ? 1 : 0);
         lines.put("aof_last_write_status", shared.node().failure() == null ? "ok" : "err");
     }
@@ -185,9 +194,7 @@ final class RespInfoCommand {
     private void statistics(Map<String, Object> lines) {
         shared.statistics().totals(lines);
         lines.put("evicted_keys", shared.node().evictedKeys());
-        lines.put("pubsub_channels", shared.pubSub().channelCount(false));
-        lines.put("pubsub_patterns", shared.pubSub().patternCount());
-        lines.put("pubsubshard_channels", shared.pubSub().channelCount(true));
+        familyStats.accept(lines);
     }
 
     private static void cpu(Map<String, Object> lines) {

@@ -12,22 +12,31 @@ import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.data.kv.KeyMoveService;
 import io.synap.server.data.kv.KeyMoveService.Kind;
 import io.synap.server.data.kv.KeyMoveService.Order;
+import io.synap.server.data.kv.KvService;
 import io.synap.server.data.kv.KvService.Move;
+import io.synap.server.data.stream.StreamLimits;
 import org.jspecify.annotations.Nullable;
 
 /** Commands on keys and their deadlines. Confined to one event loop. */
 final class RespKeyCommands {
+    private final KvService kv;
+    private final StreamLimits streams;
+
+    RespKeyCommands(KvService kv, StreamLimits streams) {
+        this.kv = kv;
+        this.streams = streams;
+    }
+
     void register(RespCommandTable table) {
-        table.add("DEL", RespKeyCommands::delete);
-        table.add("UNLINK", RespKeyCommands::delete);
+        table.add("DEL", this::delete);
+        table.add("UNLINK", this::delete);
         table.add("EXISTS", call -> countPresent(call, false));
         table.add("TOUCH", call -> countPresent(call, true));
         table.add("TYPE", call -> call.reply().simple(RespKeyReader.type(call, 1)));
         table.add("RENAME", call -> rename(call, false));
         table.add("RENAMENX", call -> rename(call, true));
-        table.add("COPY", RespKeyCommands::copy);
-        table.add(
-                "MOVE", call -> transfer(call, Kind.MOVE, 1, RespDatabaseCommands.number(call.smallInteger(2)), false));
+        table.add("COPY", this::copy);
+        table.add("MOVE", call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.smallInteger(2)), false));
         table.add("EXPIRE", call -> expire(call, ExpiryOption.EX));
         table.add("PEXPIRE", call -> expire(call, ExpiryOption.PX));
         table.add("EXPIREAT", call -> expire(call, ExpiryOption.EXAT));
@@ -38,11 +47,11 @@ final class RespKeyCommands {
         table.add("PTTL", call -> replyDeadline(call, true, 1));
         table.add(
                 "PERSIST",
-                call -> call.reply().integer(call.kv().persist(call.nameAt(1)).applied()));
+                call -> call.reply().integer(kv.persist(call.nameAt(1)).applied()));
     }
 
     /** Deletes keys; if a key is absent, the room with its name. */
-    private static void delete(RespCommandContext call) {
+    private void delete(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
         if (progress.next() == 1 && call.count() > 2) {
             requireAll(call);
@@ -52,9 +61,8 @@ final class RespKeyCommands {
             if (call.isSliceOver(1) || !call.hasLogSpace(call.length(key))) {
                 return;
             }
-            boolean removed = call.kv()
-                    .delete(call.nameAt(key), 0, 0, ShardAccessor.noSink())
-                    .applied();
+            boolean removed =
+                    kv.delete(call.nameAt(key), 0, 0, ShardAccessor.noSink()).applied();
             if (!removed && call.count() == 2) {
                 requireIfRoom(call, key);
             }
@@ -105,7 +113,7 @@ final class RespKeyCommands {
         call.reply().integer(progress.total());
     }
 
-    private static void rename(RespCommandContext call, boolean onlyIfAbsent) {
+    private void rename(RespCommandContext call, boolean onlyIfAbsent) {
         Move move = execute(
                 call,
                 new Order(
@@ -127,14 +135,14 @@ final class RespKeyCommands {
         }
     }
 
-    private static void copy(RespCommandContext call) {
+    private void copy(RespCommandContext call) {
         boolean replace = false;
         int database = call.access().database();
         for (int i = 3; i < call.count(); i++) {
             if (call.is(i, "REPLACE")) {
                 replace = true;
             } else if (call.is(i, "DB") && i + 1 < call.count()) {
-                database = RespDatabaseCommands.number(call.smallInteger(++i));
+                database = RespKeyArguments.database(call.smallInteger(++i));
             } else {
                 throw RespCommandContext.syntax();
             }
@@ -142,12 +150,12 @@ final class RespKeyCommands {
         transfer(call, Kind.COPY, 2, database, replace);
     }
 
-    private static void transfer(RespCommandContext call, Kind kind, int target, int database, boolean replace) {
+    private void transfer(RespCommandContext call, Kind kind, int target, int database, boolean replace) {
         if (call.same(1, target) && database == call.access().database()) {
             throw RespCommandContext.error("source and destination objects are the same");
         }
         if (kind == Kind.COPY && isRoom(call)) {
-            call.loop().settings().streams().ensureRoom(call.loop().node().engine());
+            streams.ensureRoom(call.loop().node().engine());
         }
         Move move = execute(call, new Order(kind, call.nameAt(1), call.nameAt(target), database, replace));
         if (move != null) {
@@ -162,15 +170,15 @@ final class RespKeyCommands {
     }
 
     /** Null if the command has to wait for the log. */
-    private static @Nullable Move execute(RespCommandContext call, Order order) {
-        KeyMoveService moves = call.kv().moves();
+    private @Nullable Move execute(RespCommandContext call, Order order) {
+        KeyMoveService moves = kv.moves();
         return call.hasLogSpace(moves.logBytes(order)) ? moves.execute(order) : null;
     }
 
-    private static void expire(RespCommandContext call, ExpiryOption unit) {
+    private void expire(RespCommandContext call, ExpiryOption unit) {
         int rule = expireRule(call);
         long deadline = unit.anyDeadline(call, 2);
-        call.reply().integer(call.kv().expire(call.nameAt(1), deadline, rule).number());
+        call.reply().integer(kv.expire(call.nameAt(1), deadline, rule).number());
     }
 
     private static int expireRule(RespCommandContext call) {

@@ -10,7 +10,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads one key; shared by several commands. Stateless. */
-public final class RespKeyReader {
+final class RespKeyReader {
     private RespKeyReader() {}
 
     /** Writes the value of a key. Returns false, and writes nothing, if the key does not exist. */

@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * address, its credentials and the state of the connection first, see {@link RespReplicationCommands}.
  */
 final class RespLeaderForwarder {
+    /** The option of REPLCONF with which a member of the cluster forwards a connection. */
+    static final String FORWARDED = "SYNAP-RELAY";
+
     private static final Logger LOG = LoggerFactory.getLogger(RespLeaderForwarder.class);
     private static final String OK = "+OK\r\n";
     private static final int ANSWER_BYTES_MAX = 512;
@@ -91,7 +94,7 @@ final class RespLeaderForwarder {
         List<List<String>> commands = new ArrayList<>();
         commands.add(List.of(
                 "REPLCONF",
-                RespReplicationCommands.FORWARDED,
+                FORWARDED,
                 leader.token(),
                 state.address(),
                 state.isResp3() ? "3" : "2",

@@ -3,11 +3,12 @@ package io.synap.server.transport.resp;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.stream.RoomCopier;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.protocol.resp.RespText;
 
 /** OBJECT: how Redis would store a value, which some tools request. Confined to one event loop. */
-final class RespObjectCommands {
+public final class RespObjectCommands {
     private static final int EMBEDDED_BYTES_MAX = 44;
     private static final int SHARED_INTEGERS = 10_000;
     private static final String SWITCHING =
@@ -99,5 +100,22 @@ final class RespObjectCommands {
 
     private static boolean countsFrequency(RespCommandContext call) {
         return call.loop().node().budget().policy() == EvictionPolicy.ALLKEYS_LFU;
+    }
+
+    /** MEMORY USAGE. */
+    public static void memoryUsage(RespCommandContext call) {
+        for (int i = 3; i < call.count(); i += 2) {
+            if (!call.is(i, "SAMPLES") || i + 1 == call.count()) {
+                throw RespCommandContext.syntax();
+            }
+            if (call.integer(i + 1) < 0) {
+                throw RespCommandContext.syntax();
+            }
+        }
+        RespKeyReader.inspect(
+                call,
+                2,
+                entry -> call.reply().integer(KeyValueEntry.bytes(entry)),
+                room -> call.reply().integer(RoomCopier.bytes(room)));
     }
 }

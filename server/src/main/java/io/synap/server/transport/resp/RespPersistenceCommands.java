@@ -11,16 +11,16 @@ final class RespPersistenceCommands {
     private final RespSharedState shared;
     private final RespAdminOperations admin;
 
-    RespPersistenceCommands(RespSharedState shared) {
+    RespPersistenceCommands(RespSharedState shared, RespAdminOperations admin) {
         this.shared = shared;
-        this.admin = shared.admin();
+        this.admin = admin;
     }
 
     void register(RespCommandTable table) {
         table.add("SAVE", this::save);
         table.add("BGSAVE", this::saveInBackground);
         table.add("BGREWRITEAOF", this::trimLog);
-        table.add("LASTSAVE", call -> call.reply().integer(shared.lastSaveSeconds()));
+        table.add("LASTSAVE", call -> call.reply().integer(shared.lastSaveSeconds(admin.lastSnapshotMillis())));
         table.add("SHUTDOWN", this::shutdown);
     }
 

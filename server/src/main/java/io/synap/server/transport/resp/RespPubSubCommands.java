@@ -8,37 +8,50 @@ import io.synap.server.data.pubsub.ChannelPattern;
 import io.synap.server.data.pubsub.PubSubDispatcher;
 import io.synap.server.data.pubsub.PubSubService;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /** Commands that publish, subscribe and describe channels. Confined to one event loop. */
-final class RespPubSubCommands {
-    /** The commands that a subscriber can use with RESP2; replies to others would look like messages. */
-    static final Set<String> WHILE_SUBSCRIBED = Set.of(
-            "SUBSCRIBE",
-            "UNSUBSCRIBE",
-            "PSUBSCRIBE",
-            "PUNSUBSCRIBE",
-            "SSUBSCRIBE",
-            "SUNSUBSCRIBE",
-            "PING",
-            "QUIT",
-            "RESET");
+public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
     private final PubSubService hub;
-    private final RespCompatStreamCommands rooms;
+    private final RespEventLoop loop;
+    private final PubSubDispatcher dispatcher;
+    private final RespPushEncoder encoder = new RespPushEncoder();
+    private final RespCommandHandler publishEvent;
     /** The number of messages that wait for the log. */
     private int unsent;
 
-    RespPubSubCommands(PubSubService hub, RespCompatStreamCommands rooms) {
+    /** @param publishEvent executes {@code SPUBLISH room event data} */
+    public RespPubSubCommands(RespEventLoop loop, PubSubService hub, RespCommandHandler publishEvent) {
         this.hub = hub;
-        this.rooms = rooms;
+        this.loop = loop;
+        this.dispatcher = hub.loop(loop.eventLoop());
+        this.publishEvent = publishEvent;
     }
 
-    void register(RespCommandTable table) {
+    @Override
+    public RespPushBuffer create(RespConnection connection) {
+        return new RespPubSubSubscriber(connection, hub, encoder);
+    }
+
+    @Override
+    public void trim() {
+        encoder.clear();
+    }
+
+    /** Adds the numbers of channels and patterns to the stats section of INFO. */
+    public void describe(Map<String, Object> lines) {
+        lines.put("pubsub_channels", hub.channelCount(false));
+        lines.put("pubsub_patterns", hub.patternCount());
+        lines.put("pubsubshard_channels", hub.channelCount(true));
+    }
+
+    public void register(RespCommandTable table) {
+        loop.pushBuffers(this);
         table.add("SUBSCRIBE", call -> subscribe(call, ChannelPattern::channel));
         table.add("PSUBSCRIBE", call -> subscribe(call, ChannelPattern::glob));
         table.add("SSUBSCRIBE", call -> subscribe(call, ChannelPattern::shardChannel));
@@ -75,7 +88,7 @@ final class RespPubSubCommands {
         if (call.count() == 3) {
             publish(call, true);
         } else {
-            rooms.publish(call);
+            publishEvent.execute(call);
         }
     }
 
@@ -85,7 +98,7 @@ final class RespPubSubCommands {
     }
 
     private static void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> reading) {
-        RespPubSubSubscriber own = call.connection().subscriptions();
+        RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
         for (int i = 1; i < call.count(); i++) {
             call.allowed().requirePattern(call.arguments().bytes(i));
         }
@@ -98,7 +111,7 @@ final class RespPubSubCommands {
 
     private static void unsubscribe(
             RespCommandContext call, ChannelPattern.Kind kind, Function<byte[], ChannelPattern> reading) {
-        RespPubSubSubscriber own = call.connection().subscriptions();
+        RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
         for (int i = 1; i < call.count(); i++) {
             ChannelPattern pattern = argument(call, i, reading);
             own.remove(pattern);
@@ -137,8 +150,7 @@ final class RespPubSubCommands {
             publishLater(call, sharded);
             return;
         }
-        int receivers =
-                call.loop().pubSub().publish(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
+        int receivers = dispatcher.publish(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
         // As in Redis, a client that publishes to itself receives the message before the reply.
         call.connection().appendMessages(call.reply());
         call.reply().integer(receivers);
@@ -148,10 +160,9 @@ final class RespPubSubCommands {
      * A subscriber must not learn of a shard transaction before its record is safe. Later messages keep their order.
      */
     private void publishLater(RespCommandContext call, boolean sharded) {
-        RespEventLoop loop = call.loop();
         long bytes = MESSAGE_OVERHEAD_BYTES + call.arguments().bytesFrom(1);
         PubSubDispatcher.Prepared message =
-                loop.pubSub().prepare(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
+                dispatcher.prepare(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
         RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
         if (!memory.takeMore(bytes)) {
             throw memory.exhausted();

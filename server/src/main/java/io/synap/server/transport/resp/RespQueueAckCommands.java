@@ -13,12 +13,17 @@ import org.jspecify.annotations.Nullable;
  * receipt is 1 or an error; the reply to several receipts is an array of those.
  */
 final class RespQueueAckCommands {
+    private final QueueService queues;
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
 
     // The options of the current command.
     private int end;
     private long delayMillis;
     private @Nullable NativeRange error;
+
+    RespQueueAckCommands(QueueService queues) {
+        this.queues = queues;
+    }
 
     void register(RespCommandTable table) {
         table.add("QACK", this::ack);
@@ -28,7 +33,6 @@ final class RespQueueAckCommands {
     }
 
     private void ack(RespCommandContext call) {
-        QueueService queues = call.queues();
         queues.beginAck(call.nameAt(1));
         settle(call, 2, call.count());
     }
@@ -36,25 +40,22 @@ final class RespQueueAckCommands {
     private void nack(RespCommandContext call) {
         if (call.count() == 4 && call.is(3, "FALSE")) {
             // In the hivellm/synap-compatible API this argument tells whether the message returns to the queue.
-            call.queues().beginReject(call.nameAt(1), null);
+            queues.beginReject(call.nameAt(1), null);
             settle(call, 2, 3);
             return;
         }
         parse(call, true);
-        QueueService queues = call.queues();
         queues.beginNack(call.nameAt(1), delayMillis, error);
         settle(call, 2, end);
     }
 
     private void reject(RespCommandContext call) {
         parse(call, false);
-        QueueService queues = call.queues();
         queues.beginReject(call.nameAt(1), error);
         settle(call, 2, end);
     }
 
     private void extend(RespCommandContext call) {
-        QueueService queues = call.queues();
         queues.beginExtend(call.nameAt(1), call.integer(2));
         settle(call, 3, call.count());
     }
@@ -92,7 +93,6 @@ final class RespQueueAckCommands {
     }
 
     private void settle(RespCommandContext call, int from, int to) {
-        QueueService queues = call.queues();
         for (int i = from; i < to; i++) {
             receipt.parse(call.argument(i));
             queues.addDelivery(receipt.id(), receipt.delivery());

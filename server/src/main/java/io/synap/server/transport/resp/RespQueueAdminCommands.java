@@ -3,10 +3,9 @@ package io.synap.server.transport.resp;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.data.queue.InternalQueues;
 import io.synap.server.data.queue.QueueListCursor;
+import io.synap.server.data.queue.QueueService;
 import io.synap.server.data.queue.QueueStatsSnapshot;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,37 +19,31 @@ final class RespQueueAdminCommands {
     /** Maximum number of elements in a page. */
     private static final int LIST_COUNT_MAX = 1_000;
 
+    private final QueueService queues;
     private final RespQueueSettingsParser settings = new RespQueueSettingsParser();
+
+    RespQueueAdminCommands(QueueService queues) {
+        this.queues = queues;
+    }
 
     void register(RespCommandTable table) {
         table.add("QCREATE", this::create);
-        table.add("QDELETE", call -> number(call, call.queues().delete(call.nameAt(1), false)));
-        table.add("QPURGE", RespQueueAdminCommands::purge);
-        table.add("QPAUSE", call -> ok(call, call.queues().pause(call.nameAt(1), true)));
-        table.add("QRESUME", call -> ok(call, call.queues().pause(call.nameAt(1), false)));
+        table.add("QDELETE", call -> number(call, queues.delete(call.nameAt(1), false)));
+        table.add("QPURGE", this::purge);
+        table.add("QPAUSE", call -> ok(call, queues.pause(call.nameAt(1), true)));
+        table.add("QRESUME", call -> ok(call, queues.pause(call.nameAt(1), false)));
         table.add("QLEN", call -> call.reply().integer(report(call).depth()));
-        table.add("QSTATS", RespQueueAdminCommands::stats);
-        table.add("QLIST", RespQueueAdminCommands::list);
+        table.add("QSTATS", this::stats);
+        table.add("QLIST", this::list);
     }
 
     private void create(RespCommandContext call) {
         settings.parse(call, 2);
         Mode mode = settings.onlyNew() ? Mode.CREATE : Mode.EITHER;
-        ok(call, call.queues().configure(call.nameAt(1), mode, settings.changes()));
+        ok(call, queues.configure(call.nameAt(1), mode, settings.changes()));
     }
 
-    /** The handler with the check of {@link io.synap.server.core.command.ResourceAccessFilter#requireQueue}, if its command changes a queue. */
-    static RespCommandHandler authorized(CommandSpec spec, RespCommandHandler handler) {
-        if (spec.domain() != PermissionDomain.QUEUE || !spec.writes()) {
-            return handler;
-        }
-        return call -> {
-            call.allowed().requireQueue(call.access(), call.nameAt(1));
-            handler.execute(call);
-        };
-    }
-
-    private static void purge(RespCommandContext call) {
+    private void purge(RespCommandContext call) {
         Scope scope = Scope.READY;
         if (call.count() > 2) {
             if (call.count() == 3 && call.is(2, "ALL")) {
@@ -61,7 +54,7 @@ final class RespQueueAdminCommands {
                 throw RespCommandContext.syntax();
             }
         }
-        number(call, call.queues().purge(call.nameAt(1), scope));
+        number(call, queues.purge(call.nameAt(1), scope));
     }
 
     static void number(RespCommandContext call, OperationOutcome outcome) {
@@ -76,11 +69,11 @@ final class RespQueueAdminCommands {
         }
     }
 
-    private static QueueStatsSnapshot report(RespCommandContext call) {
-        return QueueStatsSnapshot.of(call.queues(), call.nameAt(1));
+    private QueueStatsSnapshot report(RespCommandContext call) {
+        return QueueStatsSnapshot.of(queues, call.nameAt(1));
     }
 
-    private static void stats(RespCommandContext call) {
+    private void stats(RespCommandContext call) {
         QueueStatsSnapshot report = report(call);
         Map<String, Object> all =
                 new LinkedHashMap<>(report.metrics(call.access().now()));
@@ -88,7 +81,7 @@ final class RespQueueAdminCommands {
         RespValueWriter.write(call.reply(), all);
     }
 
-    private static void list(RespCommandContext call) {
+    private void list(RespCommandContext call) {
         int count = LIST_COUNT;
         byte @Nullable [] after = null;
         boolean withInternal = false;
@@ -104,7 +97,7 @@ final class RespQueueAdminCommands {
                 throw RespCommandContext.syntax();
             }
         }
-        List<byte[]> names = call.queues().names(after, count, call.allowed().filter());
+        List<byte[]> names = queues.names(after, count, call.allowed().filter());
         call.reply().array(withInternal ? 3 : 2);
         call.reply().bulk(Objects.requireNonNullElse(QueueListCursor.next(names, count), QueueListCursor.START));
         call.reply().array(names.size());

@@ -22,17 +22,24 @@ final class RespQueueDeadLetterCommands {
     /** Fields in the replies to both QDEAD and QDEADGET. */
     private static final int COMMON_FIELDS = 10;
 
+    private final QueueService queues;
+    private final MessageCopyBuffer letters;
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
     private final Filter filter = new Filter();
 
+    RespQueueDeadLetterCommands(QueueService queues, MessageCopyBuffer letters) {
+        this.queues = queues;
+        this.letters = letters;
+    }
+
     void register(RespCommandTable table) {
-        table.add("QDEAD", RespQueueDeadLetterCommands::list);
+        table.add("QDEAD", this::list);
         table.add("QDEADGET", this::get);
         table.add("QREDRIVE", this::redrive);
         table.add("QREMOVE", this::remove);
     }
 
-    private static void list(RespCommandContext call) {
+    private void list(RespCommandContext call) {
         int count = LIST_COUNT;
         long cursor = 0;
         for (int i = 2; i < call.count(); i += 2) {
@@ -48,8 +55,7 @@ final class RespQueueDeadLetterCommands {
                 throw RespCommandContext.syntax();
             }
         }
-        MessageCopyBuffer letters = call.receiver().messages();
-        long next = QueueMessagePager.deadLetters(call.queues(), call.nameAt(1), cursor, count, letters);
+        long next = QueueMessagePager.deadLetters(queues, call.nameAt(1), cursor, count, letters);
         call.reply().array(2);
         call.reply().decimal(next);
         call.reply().array(letters.count());
@@ -61,9 +67,8 @@ final class RespQueueDeadLetterCommands {
 
     private void get(RespCommandContext call) {
         long id = receipt.parse(call.argument(2)).id();
-        MessageCopyBuffer letters = call.receiver().messages();
         letters.clear();
-        boolean found = call.queues().message(call.nameAt(1), id, letters);
+        boolean found = queues.message(call.nameAt(1), id, letters);
         if (!found || QueueMessageBlock.state(letters.message(0)) != MessageState.DEAD) {
             letters.clear();
             throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
@@ -123,19 +128,18 @@ final class RespQueueDeadLetterCommands {
     }
 
     private void remove(RespCommandContext call) {
-        call.queues().beginRemove(call.nameAt(1), false);
+        queues.beginRemove(call.nameAt(1), false);
         addMessages(call, 2);
-        RespQueueAckCommands.reply(call, call.queues().settle());
+        RespQueueAckCommands.reply(call, queues.settle());
     }
 
     private void addMessages(RespCommandContext call, int from) {
         for (int i = from; i < call.count(); i++) {
-            call.queues().addId(receipt.parse(call.argument(i)).id());
+            queues.addId(receipt.parse(call.argument(i)).id());
         }
     }
 
     private void redrive(RespCommandContext call) {
-        QueueService queues = call.queues();
         if (call.count() > 3 && call.is(2, "ID")) {
             queues.beginRedrive(call.nameAt(1));
             addMessages(call, 3);

@@ -7,7 +7,12 @@ import io.synap.server.data.queue.QueueService;
 
 /** Commands that publish messages to queues. Confined to one event loop. */
 final class RespQueuePublishCommands {
+    private final QueueService queues;
     private final QueueMessageOptions options = new QueueMessageOptions();
+
+    RespQueuePublishCommands(QueueService queues) {
+        this.queues = queues;
+    }
 
     void register(RespCommandTable table) {
         table.add("QPUBLISH", this::publish);
@@ -28,7 +33,6 @@ final class RespQueuePublishCommands {
         } else if (!plain) {
             parse(call, 3, true);
         }
-        QueueService queues = call.queues();
         queues.beginPublish(call.nameAt(1));
         if (plain) {
             queues.add(call.argument(2));
@@ -52,7 +56,6 @@ final class RespQueuePublishCommands {
         }
         int end = 4 + (int) count;
         parse(call, end, false);
-        QueueService queues = call.queues();
         queues.beginPublish(call.nameAt(1));
         for (int i = 4; i < end; i++) {
             queues.add(call.argument(i), options);

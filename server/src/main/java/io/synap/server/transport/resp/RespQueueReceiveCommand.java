@@ -19,6 +19,7 @@ import java.util.List;
  * (milliseconds since 1970), headers]}; null if there is none. WITHREDELIVERED appends 1 or 0 to each.
  */
 final class RespQueueReceiveCommand {
+    private final QueueBatchReceiver receiver;
     /** The names of a command that waits, while it tries again. */
     private final NativeByteString queueName = new NativeByteString();
 
@@ -44,17 +45,20 @@ final class RespQueueReceiveCommand {
     private boolean noAck;
     private boolean withRedelivered;
 
+    RespQueueReceiveCommand(QueueBatchReceiver receiver) {
+        this.receiver = receiver;
+    }
+
     void register(RespCommandTable table) {
         table.add("QRECEIVE", this::receive);
-        table.add("QCONSUME", RespQueueReceiveCommand::consume);
+        table.add("QCONSUME", this::consume);
     }
 
     /**
      * QCONSUME queue consumer, of the hivellm/synap-compatible API. The reply is the receipt, payload, priority and
      * retries of one message.
      */
-    private static void consume(RespCommandContext call) {
-        QueueBatchReceiver receiver = call.receiver();
+    private void consume(RespCommandContext call) {
         int received = 0;
         try {
             receiver.commands().admit(call.nameAt(1), call.argument(2), false);
@@ -88,22 +92,21 @@ final class RespQueueReceiveCommand {
             call.missed();
             call.reply().nullArray();
         } else {
-            Waiting waiting =
-                    new Waiting(call.receiver(), call, Math.min(messagesMax, MESSAGES_AFTER_WAIT), leaseMillis, noAck);
+            Waiting waiting = new Waiting(call, Math.min(messagesMax, MESSAGES_AFTER_WAIT), leaseMillis, noAck);
             List<byte[]> names = List.of(call.arguments().bytes(1));
             BlockingCommand.await(call, DataTypeStore.Kind.QUEUE, names, waitMillis, waiting);
         }
     }
 
     private int receive(RespCommandContext call, int most) {
-        call.receiver().commands().admit(call.nameAt(1), call.argument(2), noAck);
-        return call.receiver().receive(call.nameAt(1), call.argument(2), most, leaseMillis, noAck);
+        receiver.commands().admit(call.nameAt(1), call.argument(2), noAck);
+        return receiver.receive(call.nameAt(1), call.argument(2), most, leaseMillis, noAck);
     }
 
     private boolean receiveFew(RespCommandContext call) {
         boolean found = receive(call, messagesMax) > 0;
         if (found) {
-            write(call.reply(), call.receiver(), withRedelivered);
+            write(call.reply(), withRedelivered);
         }
         return found;
     }
@@ -136,7 +139,7 @@ final class RespQueueReceiveCommand {
         SlicedCommandProgress progress = call.progress();
         try {
             int received = receive(call, step);
-            writeMessages(progress.gathered(call), call.receiver(), withRedelivered);
+            writeMessages(progress.gathered(call), withRedelivered);
             progress.add(received);
             return received;
         } catch (SynapException refused) {
@@ -178,12 +181,12 @@ final class RespQueueReceiveCommand {
         }
     }
 
-    private static void write(RespReplyEncoder reply, QueueBatchReceiver receiver, boolean withRedelivered) {
+    private void write(RespReplyEncoder reply, boolean withRedelivered) {
         reply.array(receiver.messages().count());
-        writeMessages(reply, receiver, withRedelivered);
+        writeMessages(reply, withRedelivered);
     }
 
-    private static void writeMessages(RespReplyEncoder reply, QueueBatchReceiver receiver, boolean withRedelivered) {
+    private void writeMessages(RespReplyEncoder reply, boolean withRedelivered) {
         MessageCopyBuffer messages = receiver.messages();
         ShardAccessor access = receiver.commands().access();
         for (int i = 0; i < messages.count(); i++) {
@@ -226,7 +229,6 @@ final class RespQueueReceiveCommand {
 
     /** A command that waits, with copies of its arguments. */
     private final class Waiting implements BlockingCommand.Attempt {
-        private final QueueBatchReceiver receiver;
         private final byte[] queue;
         private final byte[] consumer;
         private final int messagesMax;
@@ -234,13 +236,7 @@ final class RespQueueReceiveCommand {
         private final boolean noAck;
         private final boolean withRedelivered = RespQueueReceiveCommand.this.withRedelivered;
 
-        Waiting(
-                QueueBatchReceiver receiver,
-                RespCommandContext call,
-                int messagesMax,
-                long leaseMillis,
-                boolean noAck) {
-            this.receiver = receiver;
+        Waiting(RespCommandContext call, int messagesMax, long leaseMillis, boolean noAck) {
             this.messagesMax = messagesMax;
             this.leaseMillis = leaseMillis;
             this.noAck = noAck;
@@ -252,7 +248,7 @@ final class RespQueueReceiveCommand {
         public boolean answer(RespReplyEncoder reply, boolean last) {
             receiver.commands().admit(queueName.set(queue), consumerName.set(consumer), noAck);
             if (receiver.receive(queueName, consumerName, messagesMax, leaseMillis, noAck) > 0) {
-                write(reply, receiver, withRedelivered);
+                write(reply, withRedelivered);
             } else if (last) {
                 reply.nullArray();
             } else {

@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp;
 
+import io.synap.server.data.kv.KvService;
 import io.synap.server.data.kv.RateLimit;
 
 /** CL.THROTTLE, with the arguments and replies of the module redis-cell. Stateless. */
@@ -8,11 +9,17 @@ final class RespRateLimitCommands {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
     private static final int MILLIS_PER_SECOND = 1000;
 
-    void register(RespCommandTable table) {
-        table.add("CL.THROTTLE", RespRateLimitCommands::take);
+    private final KvService kv;
+
+    RespRateLimitCommands(KvService kv) {
+        this.kv = kv;
     }
 
-    private static void take(RespCommandContext call) {
+    void register(RespCommandTable table) {
+        table.add("CL.THROTTLE", this::take);
+    }
+
+    private void take(RespCommandContext call) {
         if (call.count() > QUANTITY + 1) {
             throw call.arity();
         }
@@ -21,7 +28,7 @@ final class RespRateLimitCommands {
         // The first one does not count as a part of the burst.
         long limit = Math.min(call.integer(2), Long.MAX_VALUE - 1) + 1;
         RateLimit rate = RateLimit.of(limit, call.integer(3), periodSeconds * MILLIS_PER_SECOND);
-        RateLimit.Taken taken = call.kv().take(call.nameAt(1), rate, quantity);
+        RateLimit.Taken taken = kv.take(call.nameAt(1), rate, quantity);
         RespReplyEncoder reply = call.reply();
         reply.array(5);
         reply.integer(taken.allowed() ? 0 : 1);

@@ -28,15 +28,12 @@ final class RespReplicationCommands {
     private static final Logger LOG = LoggerFactory.getLogger(RespReplicationCommands.class);
     private static final int PORT_MAX = 65_535;
 
-    /** The option of REPLCONF with which a member of the cluster forwards a connection. */
-    static final String FORWARDED = "SYNAP-RELAY";
-
     private final DataNode node;
     private final ReplicationAdmin replication;
 
-    RespReplicationCommands(RespSharedState shared) {
-        this.node = shared.node();
-        this.replication = shared.admin().replication();
+    RespReplicationCommands(DataNode node, ReplicationAdmin replication) {
+        this.node = node;
+        this.replication = replication;
     }
 
     void register(RespCommandTable table) {
@@ -85,7 +82,7 @@ final class RespReplicationCommands {
 
     /** Servers that want to follow this one ask for the port; everything else is for replicas of Redis. */
     private void port(RespCommandContext call) {
-        if (call.is(1, FORWARDED) && call.count() == 8) {
+        if (call.is(1, RespLeaderForwarder.FORWARDED) && call.count() == 8) {
             acceptForwarded(call);
             return;
         }

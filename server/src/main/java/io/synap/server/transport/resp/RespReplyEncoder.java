@@ -10,7 +10,6 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.DoubleText;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.data.collection.RespPrefixedException;
-import io.synap.server.data.collection.RespReplyWriter;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Writes the replies of a batch in RESP2 or RESP3. Confined to one event loop, which has one for all its connections, since
  * batches do not overlap.
  */
-final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
+public final class RespReplyEncoder extends ReplyBuffer {
     private static final long OK = CaseInsensitiveNameTable.word("+OK\r\n", 0);
     private static final long NULL_BULK = CaseInsensitiveNameTable.word("$-1\r\n", 0);
     private static final long NULL_ARRAY = CaseInsensitiveNameTable.word("*-1\r\n", 0);
@@ -57,7 +56,6 @@ final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
         resp3 = speaksResp3;
     }
 
-    @Override
     public boolean isResp3() {
         return resp3;
     }
@@ -72,14 +70,12 @@ final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
         errors = before;
     }
 
-    @Override
     public void ok() {
         long target = reserve(8);
         RawMemory.putLong(target, OK);
         at = target + 5;
     }
 
-    @Override
     public void nullBulk() {
         long target = reserve(8);
         if (resp3) {
@@ -90,7 +86,6 @@ final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
         }
     }
 
-    @Override
     public void nullArray() {
         long target = reserve(8);
         if (resp3) {
@@ -106,28 +101,23 @@ final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
         at = RespText.putCrLf(target + 1);
     }
 
-    @Override
     public void integer(long value) {
         header(':', value);
     }
 
-    @Override
     public void integer(boolean value) {
         header(':', value ? 1 : 0);
     }
 
-    @Override
     public void simple(String text) {
         line('+', text);
     }
 
-    @Override
     public void array(int elements) {
         header('*', elements);
     }
 
     /** Begins a map; in RESP2 it is an array of names and values. */
-    @Override
     public void map(int pairs) {
         header(resp3 ? '%' : '*', resp3 ? pairs : 2L * pairs);
     }
@@ -155,12 +145,10 @@ final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
         integer(value);
     }
 
-    @Override
     public void set(int elements) {
         header(resp3 ? '~' : '*', elements);
     }
 
-    @Override
     public void bulk(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         header('$', bytes.length);
@@ -168,14 +156,12 @@ final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
         crLf();
     }
 
-    @Override
     public void bulk(byte[] bytes) {
         header('$', bytes.length);
         raw(bytes);
         crLf();
     }
 
-    @Override
     public void bulk(long address, int length) {
         header('$', length);
         raw(address, length);
@@ -183,14 +169,13 @@ final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
     }
 
     /** A number as a bulk string. */
-    @Override
     public void decimal(long number) {
         header('$', RespText.length(number));
         long target = reserve(HEADER_BYTES_MAX);
         at = RespText.putCrLf(RespText.putLong(target, number));
     }
 
-    @Override
+    /** A double; in RESP2 it is a bulk string. */
     public void real(double number) {
         long target = reserve(DoubleText.BYTES_MAX + 8);
         if (resp3) {
@@ -207,7 +192,7 @@ final class RespReplyEncoder extends ReplyBuffer implements RespReplyWriter {
         at = RespText.putCrLf(RespText.putCrLf(RespText.putLong(target + 1, length)) + length);
     }
 
-    @Override
+    /** As {@link #real(double)}, with these digits. */
     public void real(String digits) {
         if (resp3) {
             line(',', digits);

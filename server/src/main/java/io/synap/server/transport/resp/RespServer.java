@@ -7,9 +7,6 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.SharedEphemeralPorts;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.data.pubsub.PubSubService;
-import io.synap.server.data.script.FunctionLibraryStore;
-import io.synap.server.data.script.ScriptLimits;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -42,11 +39,10 @@ public final class RespServer {
             PeerTls peers,
             DataNode node,
             AccessControl control,
-            PubSubService pubSub,
-            RespAdminOperations admin,
+            RespHandlerProvider handlers,
             Supplier<RespCommandMetrics> metrics) {
         this.vertx = vertx;
-        this.shared = new RespSharedState(settings, node, control, pubSub, admin);
+        this.shared = new RespSharedState(settings, node, control, handlers);
         this.tls = tls;
         this.peers = peers;
         this.metrics = metrics;
@@ -72,12 +68,12 @@ public final class RespServer {
 
     /** Ends the long script; waits for one that has written, for at most its time limit. Not for event loops. */
     public void finishScript() {
-        shared.scripts().stop().join();
+        shared.handlers().stopScripts().join();
     }
 
     /** Ends long scripts, stops listening and closes all connections. */
     public Future<Void> stop() {
-        return Future.fromCompletionStage(shared.scripts().stop()).compose(_ -> undeploy());
+        return Future.fromCompletionStage(shared.handlers().stopScripts()).compose(_ -> undeploy());
     }
 
     private Future<Void> undeploy() {
@@ -92,16 +88,6 @@ public final class RespServer {
     /** Changes settings while it runs; open connections stay open. */
     public void change(RespDynamicSettings tuning) {
         shared.change(tuning);
-    }
-
-    /** The function libraries, which all transports use. */
-    public FunctionLibraryStore libraries() {
-        return shared.scripts().libraries();
-    }
-
-    /** Sets the limits of the scripts that begin later. */
-    public void change(ScriptLimits limits) {
-        shared.scripts().limit(limits);
     }
 
     /** The buffers of all connections. */
@@ -123,10 +109,10 @@ public final class RespServer {
     }
 
     /** The open connections, oldest first. */
-    public List<RespClientIdentity> clients(long nowMillis) {
+    public List<RespClientListEntry> clients(long nowMillis) {
         return shared.clients().all().stream()
-                .map(each -> RespClientIdentity.of(each.client(), nowMillis))
-                .sorted(Comparator.comparingLong(RespClientIdentity::id))
+                .map(each -> RespClientListEntry.of(each.client(), nowMillis))
+                .sorted(Comparator.comparingLong(RespClientListEntry::id))
                 .toList();
     }
 }

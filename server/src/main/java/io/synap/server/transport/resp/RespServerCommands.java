@@ -1,7 +1,5 @@
 package io.synap.server.transport.resp;
 
-import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.stream.RoomCopier;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
@@ -28,9 +26,13 @@ final class RespServerCommands {
             o o   and nothing is lost between.
         """;
 
+    private final RespAdminOperations admin;
+    private final RespCommandHandler memoryUsage;
     private final RespSharedState shared;
 
-    RespServerCommands(RespSharedState shared) {
+    RespServerCommands(RespSharedState shared, RespAdminOperations admin, RespCommandHandler memoryUsage) {
+        this.admin = admin;
+        this.memoryUsage = memoryUsage;
         this.shared = shared;
     }
 
@@ -57,7 +59,7 @@ final class RespServerCommands {
 
     private void lolwut(RespCommandContext call) {
         Map<String, Object> facts = new HashMap<>();
-        shared.admin().info("server", facts::put);
+        admin.info("server", facts::put);
         Object version = facts.getOrDefault("synap_version", "unreleased");
         call.reply().verbatim(ART + "\nSynap ver. " + version + "\n");
     }
@@ -77,7 +79,7 @@ final class RespServerCommands {
 
     private SubcommandDispatcher memory() {
         return new SubcommandDispatcher("MEMORY")
-                .add("USAGE", -3, "Return the bytes that a key takes.", RespServerCommands::memoryUsage)
+                .add("USAGE", -3, "Return the bytes that a key takes.", memoryUsage)
                 .add("DOCTOR", 2, "Report on memory problems.", this::memoryDoctor)
                 .add("STATS", 2, "Return memory statistics.", this::memoryStatistics)
                 .add(
@@ -85,22 +87,6 @@ final class RespServerCommands {
                         2,
                         "Accepted; memory is released automatically.",
                         call -> call.reply().ok());
-    }
-
-    private static void memoryUsage(RespCommandContext call) {
-        for (int i = 3; i < call.count(); i += 2) {
-            if (!call.is(i, "SAMPLES") || i + 1 == call.count()) {
-                throw RespCommandContext.syntax();
-            }
-            if (call.integer(i + 1) < 0) {
-                throw RespCommandContext.syntax();
-            }
-        }
-        RespKeyReader.inspect(
-                call,
-                2,
-                entry -> call.reply().integer(KeyValueEntry.bytes(entry)),
-                room -> call.reply().integer(RoomCopier.bytes(room)));
     }
 
     private void memoryDoctor(RespCommandContext call) {

@@ -1,8 +1,6 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.resp.RespLimits;
-import io.synap.server.data.queue.QueueLimits;
-import io.synap.server.data.stream.StreamLimits;
 
 /**
  * The settings of the Redis protocol.
@@ -18,8 +16,7 @@ import io.synap.server.data.stream.StreamLimits;
  * @param pushBytesMax unread messages of a subscriber above which its connection is closed
  * @param buffersBytesMax maximum size of the buffers of all connections
  * @param heldBatchesMax maximum number of batches that wait for an fsync; above it the socket is not read
- * @param streams limits of rooms
- * @param queues limits of queues
+ * @param eventBytesMax maximum size of an event that XADD appends on the fast path
  */
 public record RespSettings(
         String host,
@@ -35,8 +32,7 @@ public record RespSettings(
         long buffersBytesMax,
         int heldBatchesMax,
 
-        StreamLimits streams,
-        QueueLimits queues) {
+        int eventBytesMax) {
     private static final int MEBIBYTE = 1024 * 1024;
 
     /** Settings with the default of every limit. */
@@ -54,7 +50,6 @@ public record RespSettings(
                 32L * MEBIBYTE,
                 128L * MEBIBYTE,
                 64,
-                StreamLimits.DEFAULTS,
-                new QueueLimits(MEBIBYTE, 10_000));
+                MEBIBYTE);
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.server.transport.resp;
 
+import io.netty.channel.Channel;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.data.pubsub.PubSubService;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -14,10 +14,8 @@ final class RespSharedState {
     private final RespSettings settings;
     private final DataNode node;
     private final AccessControl control;
-    private final PubSubService pubSub;
-    private final RespAdminOperations admin;
+    private final RespHandlerProvider handlers;
     private final RespConnectionRegistry clients;
-    private final SharedScriptState scripts;
     private final List<RespEventLoop> loops = new CopyOnWriteArrayList<>();
     private final RespInfoStatistics statistics;
     private final long startedMillis;
@@ -31,25 +29,18 @@ final class RespSharedState {
     private final ConnectionBufferBudget buffers;
 
     // Separate, so that a slow upload holds up no reply.
-    final BufferOvercommitPermit requestOvercommit = new BufferOvercommitPermit();
+    private final BufferOvercommitPermit requestOvercommit = new BufferOvercommitPermit();
     final BufferOvercommitPermit replyOvercommit = new BufferOvercommitPermit();
 
     private volatile RespDynamicSettings tuning;
     private volatile @Nullable ClientPause pause;
     private volatile int port;
 
-    RespSharedState(
-            RespSettings settings,
-            DataNode node,
-            AccessControl control,
-            PubSubService pubSub,
-            RespAdminOperations admin) {
+    RespSharedState(RespSettings settings, DataNode node, AccessControl control, RespHandlerProvider handlers) {
         this.settings = settings;
         this.node = node;
         this.control = control;
-        this.pubSub = pubSub;
-        this.admin = admin;
-        this.scripts = new SharedScriptState(node);
+        this.handlers = handlers;
         this.clients = new RespConnectionRegistry(node);
         this.statistics = new RespInfoStatistics(loops, clients);
         this.startedMillis = node.time().steadyMillis();
@@ -79,12 +70,13 @@ final class RespSharedState {
         return buffers;
     }
 
-    MonitorClientRegistry monitors() {
-        return monitors;
+    ConnectionBufferAccounting newAccounting(Channel channel, long clientId) {
+        return new ConnectionBufferAccounting(
+                channel, clientId, settings, node, buffers, requestOvercommit, replyOvercommit);
     }
 
-    SharedScriptState scripts() {
-        return scripts;
+    MonitorClientRegistry monitors() {
+        return monitors;
     }
 
     SlowLog slowLog() {
@@ -136,12 +128,8 @@ final class RespSharedState {
         return node;
     }
 
-    PubSubService pubSub() {
-        return pubSub;
-    }
-
-    RespAdminOperations admin() {
-        return admin;
+    RespHandlerProvider handlers() {
+        return handlers;
     }
 
     RespConnectionRegistry clients() {
@@ -161,8 +149,8 @@ final class RespSharedState {
     }
 
     /** The time of the last snapshot, in seconds since 1970. As in Redis, a start counts as one. */
-    long lastSaveSeconds() {
-        return Math.max(startedWallMillis, admin.lastSnapshotMillis()) / 1000;
+    long lastSaveSeconds(long lastSnapshotMillis) {
+        return Math.max(startedWallMillis, lastSnapshotMillis) / 1000;
     }
 
     int port() {

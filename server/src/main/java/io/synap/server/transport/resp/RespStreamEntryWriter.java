@@ -18,7 +18,7 @@ import java.util.function.LongFunction;
  */
 final class RespStreamEntryWriter {
     /** Maximum size of an event before its fields: the array of two, the id, and the length of the array of fields. */
-    private static final int HEAD_BYTES_MAX = 4 + 5 + StreamIdCodec.CHARS_MAX + 2 + 1 + RespText.LONG_DIGITS_MAX + 2;
+    private static final int HEAD_BYTES_MAX = 4 + StreamIdCodec.BULK_BYTES_MAX + 1 + RespText.LONG_DIGITS_MAX + 2;
 
     /** Maximum size that the reply adds to a field: the syntax of two bulk strings, and a predefined name. */
     private static final int FIELD_BYTES_MAX = 2 * (1 + 5 + 2 + 2) + 16;
@@ -108,7 +108,7 @@ final class RespStreamEntryWriter {
 
     /** Writes an id as a bulk string. */
     static void id(RespReplyEncoder reply, long millis, long number) {
-        reply.wrote(putId(reply.reserve(HEAD_BYTES_MAX), millis, number));
+        reply.wrote(StreamIdCodec.putBulk(reply.reserve(HEAD_BYTES_MAX), millis, number));
     }
 
     /** Writes an event that the room has removed: its id, and null for the fields. */
@@ -125,7 +125,7 @@ final class RespStreamEntryWriter {
         long at;
         if (headLength == 0) {
             RawMemory.putInt(target, ARRAY_OF_TWO);
-            at = putId(target + 4, millis, sequence);
+            at = StreamIdCodec.putBulk(target + 4, millis, sequence);
         } else {
             putLongs(target, head.address(), HEAD_BYTES);
             long end = StreamIdCodec.putPart(target + headLength, sequence);
@@ -166,19 +166,6 @@ final class RespStreamEntryWriter {
         }
         putLongs(target, NAMES + (long) NAME_BYTES * code, NAME_BYTES);
         return target + NAME_LENGTHS[code];
-    }
-
-    /** Writes the text before its length, for which it leaves two digits; shorter ids are rare and written again. */
-    static long putId(long target, long millis, long number) {
-        long text = target + 5;
-        long end = StreamIdCodec.put(text, millis, number);
-        int length = (int) (end - text);
-        if (length < 10) {
-            return putBulk(target, StreamIdCodec.text(millis, number));
-        }
-        RawMemory.putByte(target, (byte) '$');
-        RespText.putCrLf(RespText.putLong(target + 1, length));
-        return RespText.putCrLf(end);
     }
 
     private static long putBulk(long target, String ascii) {

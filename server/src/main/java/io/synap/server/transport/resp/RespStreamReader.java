@@ -13,6 +13,7 @@ import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import java.util.Objects;
 import java.util.function.LongFunction;
@@ -26,6 +27,7 @@ final class RespStreamReader {
 
     private static final long AT_ONCE_BYTES_MAX = 64 * 1024;
 
+    private final StreamLimits limits;
     private final ShardAccessor access;
 
     /** Only creates rooms. */
@@ -40,7 +42,8 @@ final class RespStreamReader {
     private @Nullable RespReplyEncoder target;
     private int counted;
 
-    RespStreamReader(ShardAccessor access) {
+    RespStreamReader(ShardAccessor access, StreamLimits limits) {
+        this.limits = limits;
         this.access = access;
         this.rooms = new StreamService(access, 0);
     }
@@ -117,7 +120,7 @@ final class RespStreamReader {
             if (exists(call.nameAt(room))) {
                 return write.get();
             }
-            call.loop().settings().streams().ensureRoom(call.loop().node().engine());
+            limits.ensureRoom(call.loop().node().engine());
             Settings defaults = access.defaultsOf(call.nameAt(room));
             if (defaults != null) {
                 var _ = rooms.configure(call.nameAt(room), Mode.CREATE, defaults);

@@ -14,9 +14,11 @@ final class RespStringCommands {
     /** Maximum number of keys that MGET reads at the same moment, since it locks their shards. */
     private static final int ATOMIC_KEYS_MAX = 1024;
 
+    private final KvService kv;
     private final OldValueReplyWriter result;
 
-    RespStringCommands(RespReplyEncoder reply) {
+    RespStringCommands(RespReplyEncoder reply, KvService kv) {
+        this.kv = kv;
         this.result = new OldValueReplyWriter(reply);
     }
 
@@ -25,15 +27,15 @@ final class RespStringCommands {
         table.add("MGET", RespStringCommands::getAll);
         table.add("MSET", call -> setAll(call, false));
         table.add("MSETNX", call -> setAll(call, true));
-        table.add("APPEND", RespStringCommands::append);
+        table.add("APPEND", this::append);
         table.add("STRLEN", RespStringCommands::strlen);
         table.add("GETRANGE", RespStringCommands::getRange);
         table.add("SUBSTR", RespStringCommands::getRange);
-        table.add("SETRANGE", RespStringCommands::setRange);
+        table.add("SETRANGE", this::setRange);
         table.add("INCR", call -> increment(call, 1));
         table.add("DECR", call -> increment(call, -1));
         table.add("INCRBY", call -> increment(call, call.integer(2)));
-        table.add("DECRBY", RespStringCommands::decrementBy);
+        table.add("DECRBY", this::decrementBy);
         table.add("INCRBYFLOAT", this::incrementFloat);
     }
 
@@ -108,11 +110,10 @@ final class RespStringCommands {
         }
     }
 
-    private static void setAll(RespCommandContext call, boolean onlyIfAllAbsent) {
+    private void setAll(RespCommandContext call, boolean onlyIfAllAbsent) {
         if (call.count() % 2 == 0) {
             throw call.arity();
         }
-        KvService kv = call.kv();
         kv.beginSetAll();
         for (int i = 1; i < call.count(); i += 2) {
             kv.addToSetAll(call.nameAt(i), call.argument(i + 1), 0);
@@ -125,8 +126,8 @@ final class RespStringCommands {
         }
     }
 
-    private static void append(RespCommandContext call) {
-        number(call, call.kv().append(call.nameAt(1), call.argument(2)));
+    private void append(RespCommandContext call) {
+        number(call, kv.append(call.nameAt(1), call.argument(2)));
     }
 
     private static void getRange(RespCommandContext call) {
@@ -156,7 +157,7 @@ final class RespStringCommands {
         }
     }
 
-    private static void setRange(RespCommandContext call) {
+    private void setRange(RespCommandContext call) {
         long offset = call.integer(2);
         if (offset < 0) {
             throw new SynapException(ErrorCode.OFFSET_OUT_OF_RANGE);
@@ -165,14 +166,14 @@ final class RespStringCommands {
         if (!call.hasLogSpace(call.length(1) + grows + call.length(3))) {
             return;
         }
-        number(call, call.kv().setRange(call.nameAt(1), offset, call.argument(3)));
+        number(call, kv.setRange(call.nameAt(1), offset, call.argument(3)));
     }
 
-    private static void increment(RespCommandContext call, long delta) {
-        number(call, call.kv().increment(call.nameAt(1), delta));
+    private void increment(RespCommandContext call, long delta) {
+        number(call, kv.increment(call.nameAt(1), delta));
     }
 
-    private static void decrementBy(RespCommandContext call) {
+    private void decrementBy(RespCommandContext call) {
         long delta = call.integer(2);
         if (delta == Long.MIN_VALUE) {
             throw RespCommandContext.error("decrement would overflow");
@@ -189,7 +190,7 @@ final class RespStringCommands {
     private void incrementFloat(RespCommandContext call) {
         int shard = HashSlots.shardOf(call.key(1), call.length(1));
         OldValueReplyWriter sink = result.in(call.loop().node().engine().shard(shard));
-        OperationOutcome outcome = call.kv().incrementFloat(call.nameAt(1), call.argument(2), sink);
+        OperationOutcome outcome = kv.incrementFloat(call.nameAt(1), call.argument(2), sink);
         if (!call.rejected(outcome)) {
             sink.finish();
         }

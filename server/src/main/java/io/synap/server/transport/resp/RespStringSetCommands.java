@@ -9,11 +9,13 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.kv.KvService;
 import org.jspecify.annotations.Nullable;
 
 /** SET, its older variants, and the commands that return a value and change it. Confined to one event loop. */
 final class RespStringSetCommands {
     private static final int RETURN_OLD = OperationFlags.RETURN_OLD;
+    private final KvService kv;
     private final OldValueReplyWriter old;
 
     // The options of the current command.
@@ -23,7 +25,8 @@ final class RespStringSetCommands {
     private boolean persist;
     private @Nullable ExpiryOption expiry;
 
-    RespStringSetCommands(RespReplyEncoder reply) {
+    RespStringSetCommands(RespReplyEncoder reply, KvService kv) {
+        this.kv = kv;
         this.old = new OldValueReplyWriter(reply);
     }
 
@@ -44,7 +47,7 @@ final class RespStringSetCommands {
 
     private void setIfAbsent(RespCommandContext call) {
         OperationOutcome outcome =
-                call.kv().set(call.nameAt(1), call.argument(2), OperationFlags.IF_ABSENT, 0, 0, ShardAccessor.noSink());
+                kv.set(call.nameAt(1), call.argument(2), OperationFlags.IF_ABSENT, 0, 0, ShardAccessor.noSink());
         if (!call.rejected(outcome)) {
             call.reply().integer(outcome.applied());
         }
@@ -70,14 +73,13 @@ final class RespStringSetCommands {
         }
         OperationOutcome outcome;
         try {
-            outcome = call.kv()
-                    .set(
-                            key,
-                            call.argument(value),
-                            storeFlags,
-                            deadline,
-                            version,
-                            returnOld ? sink(call) : ShardAccessor.noSink());
+            outcome = kv.set(
+                    key,
+                    call.argument(value),
+                    storeFlags,
+                    deadline,
+                    version,
+                    returnOld ? sink(call) : ShardAccessor.noSink());
         } catch (SynapException refused) {
             old.drop();
             throw refused;
@@ -117,7 +119,7 @@ final class RespStringSetCommands {
         NativeRange key = call.nameAt(1);
         call.access().readsOld();
         try {
-            OperationOutcome outcome = call.kv().delete(key, RETURN_OLD, 0, sink(call));
+            OperationOutcome outcome = kv.delete(key, RETURN_OLD, 0, sink(call));
             if (call.rejected(outcome)) {
                 old.drop();
                 return;
@@ -142,7 +144,7 @@ final class RespStringSetCommands {
         } else {
             reserveValue(call);
             Shard shard = shard(call);
-            found = call.kv().readAndExpire(key, deadline, entry -> reply.value(entry, shard));
+            found = kv.readAndExpire(key, deadline, entry -> reply.value(entry, shard));
         }
         if (!found) {
             call.missed();

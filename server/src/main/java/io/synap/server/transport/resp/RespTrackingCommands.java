@@ -1,6 +1,5 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.resp.RespArguments;
 import io.synap.server.transport.resp.ClientTrackingState.Mode;
 import io.synap.server.transport.resp.ClientTrackingState.Options;
 import java.nio.charset.StandardCharsets;
@@ -25,29 +24,8 @@ final class RespTrackingCommands {
                 "GETREDIR",
                 2,
                 "Return the connection that receives invalidations.",
-                call -> call.reply().integer(redirect(call.connection().client())));
-    }
-
-    static boolean turnsOn(RespCommandEntry command, RespArguments arguments) {
-        return command.lowerName().equals("client")
-                && arguments.count() > 2
-                && arguments.is(1, "TRACKING")
-                && arguments.is(2, "ON");
-    }
-
-    /** -1 without tracking, 0 without a redirection. */
-    static long redirect(RespClientState client) {
-        ClientTrackingState tracking = client.tracking();
-        return tracking == null ? -1 : tracking.options().redirect();
-    }
-
-    /** The letters of CLIENT LIST. */
-    static String flags(RespClientState client) {
-        ClientTrackingState tracking = client.tracking();
-        return tracking == null
-                ? ""
-                : "t" + (tracking.isRedirectBroken() ? "R" : "")
-                        + (tracking.options().mode() == Mode.BCAST ? "B" : "");
+                call -> call.reply()
+                        .integer(RespClientListEntry.redirect(call.connection().client())));
     }
 
     private static void tracking(RespCommandContext call) {
@@ -200,7 +178,7 @@ final class RespTrackingCommands {
         reply.bulk("flags");
         reply.set(flags.size());
         flags.forEach(reply::bulk);
-        reply.field("redirect", redirect(client));
+        reply.field("redirect", RespClientListEntry.redirect(client));
         reply.bulk("prefixes");
         reply.array(prefixes.size());
         prefixes.forEach(reply::bulk);

@@ -1,14 +1,9 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.WatchedKeys;
-import java.util.Set;
 
 /** MULTI, EXEC, DISCARD, WATCH and UNWATCH. Stateless; the state is in {@link RespClientState}. */
 final class RespTransactionCommands {
-    /** The commands that are executed at once after MULTI. */
-    private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
 
     private RespTransactionCommands() {}
 
@@ -21,31 +16,6 @@ final class RespTransactionCommands {
             call.caller().client().unwatch();
             call.reply().ok();
         });
-    }
-
-    static boolean isQueued(RespClientState client, RespCommandEntry command) {
-        return client.transaction() != null && !NOT_QUEUED.contains(command.lowerName());
-    }
-
-    static boolean isExec(RespCommandEntry command) {
-        return command.lowerName().equals("exec");
-    }
-
-    /** Replies to a refused EXEC, which ends the transaction. */
-    static void abort(RespClientState client, RespReplyEncoder reply, SynapException reason) {
-        client.endTransaction();
-        ErrorCode code = reason.code();
-        if (code == ErrorCode.MOVED
-                || code == ErrorCode.CROSS_SLOT
-                || code == ErrorCode.SHARD_MOVING
-                || code == ErrorCode.NO_LEADER
-                || code == ErrorCode.STORAGE_FAILED
-                || code == ErrorCode.INTERNAL) {
-            reply.error(reason);
-        } else {
-            String prefix = code.respPrefix().equals("ERR") ? "" : code.respPrefix() + " ";
-            reply.error("EXECABORT Transaction discarded because of: " + prefix + reason.getMessage());
-        }
     }
 
     private static void multi(RespCommandContext call) {

@@ -50,7 +50,7 @@ final class RespXGroupCommands {
                 }
                 at += 2;
             } else {
-                throw RespConsumerGroupContext.wrongForm(call, "XGROUP");
+                throw SubcommandDispatcher.wrongArguments(call, "XGROUP");
             }
         }
     }

@@ -66,7 +66,7 @@ final class RespXInfoCommand {
     private static long fullCount(RespCommandContext call) {
         boolean counted = call.count() == 6 && call.is(4, "COUNT");
         if (!call.is(3, "FULL") || (call.count() != 4 && !counted)) {
-            throw RespConsumerGroupContext.wrongForm(call, "XINFO");
+            throw SubcommandDispatcher.wrongArguments(call, "XINFO");
         }
         long count = counted ? call.integer(5) : COUNT_DEFAULT;
         return count < 0 ? COUNT_DEFAULT : count;

@@ -48,7 +48,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
 
     /**
      * @param slotOfKeys that of the declared keys
-     * @param oneSlot see {@link CrossSlotCheck#appliesTo}
+     * @param oneSlot whether all commands of the script must use one slot
      */
     void begin(RespCaller from, boolean mayOnlyRead, int slotOfKeys, boolean oneSlot) {
         slot = slotOfKeys;
@@ -136,7 +136,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         ResourceAccessFilter names = ResourceAccessFilter.of(command.spec(), identity.rights());
         List<Integer> named = command.publishes() && arguments.count() > 1
                 ? List.of(1)
-                : RespIntrospectionCommands.keys(command.spec().keys(), arguments, 0);
+                : RespKeyArguments.keys(command.spec().keys(), arguments, 0);
         boolean isAllowed = command.spec().admits(identity)
                 && named.stream().allMatch(key -> names.contains(arguments.address(key), arguments.length(key)));
         return line(isAllowed ? ":1" : ":0");

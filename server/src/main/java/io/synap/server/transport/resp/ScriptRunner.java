@@ -2,9 +2,6 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.server.core.command.CommandFamily;
-import io.synap.server.core.command.CommandFlag;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.script.LuaInterpreter;
 import io.synap.server.data.script.LuaScript;
@@ -30,11 +27,6 @@ final class ScriptRunner {
     ScriptRunner(SharedScriptState scripts, RandomGenerator random) {
         this.random = random;
         this.scripts = scripts;
-    }
-
-    static boolean mayWrite(RespCommandEntry command) {
-        CommandSpec spec = command.spec();
-        return spec.family() == CommandFamily.SCRIPT && spec.keys().any() && !spec.has(CommandFlag.READONLY);
     }
 
     /** An interpreter that runs no script. */
@@ -97,7 +89,7 @@ final class ScriptRunner {
         if (flags != null) {
             checkFlags(call, flags, isReadCommand);
         }
-        if (!readsOnly && !call.hasLogSpace(RespCommandDispatcher.logBytes(call.arguments()))) {
+        if (!readsOnly && !call.hasLogSpace(RespCommandEntry.logBytes(call.arguments()))) {
             return;
         }
         ScriptInvocation invocation = new ScriptInvocation(
@@ -111,7 +103,8 @@ final class ScriptRunner {
             if (calls == null) {
                 calls = new ScriptCommandExecutor(call.loop(), running.control());
             }
-            calls.begin(call.caller(), readsOnly, slot, CrossSlotCheck.appliesTo(flags));
+            boolean oneSlot = flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
+            calls.begin(call.caller(), readsOnly, slot, oneSlot);
             if (!running.run(invocation, calls, mayYield, scripts.limits())) {
                 if (scripts.start(() -> new LongRunningScript(call, running, function))) {
                     return;

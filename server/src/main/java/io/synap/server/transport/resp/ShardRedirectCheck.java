@@ -51,7 +51,7 @@ final class ShardRedirectCheck {
      * @throws SynapException what its client is told otherwise
      */
     void ensureWaits(KeySpec keys, RespArguments arguments, boolean hasBegun, ShardNotServedException away) {
-        if (hasBegun || RespIntrospectionCommands.keys(keys, arguments, 0).size() > 1) {
+        if (hasBegun || RespKeyArguments.keys(keys, arguments, 0).size() > 1) {
             // It can have changed some of its keys.
             throw new SynapException(ErrorCode.SHARD_MOVING);
         }
@@ -73,7 +73,7 @@ final class ShardRedirectCheck {
                     ? 0
                     : 1L << HashSlots.shardOf(arguments.address(only), arguments.length(only));
         }
-        return RespIntrospectionCommands.foldKeys(
+        return RespKeyArguments.foldKeys(
                 keys,
                 arguments,
                 0,
@@ -83,7 +83,7 @@ final class ShardRedirectCheck {
 
     /** The slot of the first key of a command; -1 if it has none. */
     static int firstSlot(KeySpec keys, RespArguments arguments) {
-        return (int) RespIntrospectionCommands.foldKeys(
+        return (int) RespKeyArguments.foldKeys(
                 keys,
                 arguments,
                 0,

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The script state of all event loops: the cache, the libraries, and the long script. Thread-safe. */
-final class SharedScriptState {
+public final class SharedScriptState {
 
     private final ScriptCache cache = new ScriptCache();
     private final FunctionLibraryStore libraries;
@@ -23,15 +23,15 @@ final class SharedScriptState {
     private boolean isStopped;
     private volatile ScriptLimits limits = ScriptLimits.DEFAULTS;
 
-    SharedScriptState(DataNode node) {
+    public SharedScriptState(DataNode node) {
         libraries = new FunctionLibraryStore(node.records());
     }
 
-    ScriptCache cache() {
+    public ScriptCache cache() {
         return cache;
     }
 
-    FunctionLibraryStore libraries() {
+    public FunctionLibraryStore libraries() {
         return libraries;
     }
 
@@ -39,7 +39,8 @@ final class SharedScriptState {
         return limits;
     }
 
-    void limit(ScriptLimits changed) {
+    /** Sets the limits of the scripts that begin later. */
+    public void limit(ScriptLimits changed) {
         limits = changed;
     }
 
@@ -83,7 +84,7 @@ final class SharedScriptState {
     }
 
     /** Stops the job unless it has written; completes when its writes are in the log and its shards are free. */
-    synchronized CompletableFuture<Void> stop() {
+    public synchronized CompletableFuture<Void> stop() {
         isStopped = true;
         if (job == null) {
             return CompletableFuture.completedFuture(null);

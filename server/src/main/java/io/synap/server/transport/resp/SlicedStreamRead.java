@@ -102,7 +102,7 @@ final class SlicedStreamRead {
         long began = System.nanoTime();
         try {
             loop.access().tick();
-            loop.call().reply().guard.beginCommand();
+            loop.call().reply().beginSlice();
             connection.client().use(loop.access());
             while (position < parts.size() && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS) {
                 slice(parts.get(position));

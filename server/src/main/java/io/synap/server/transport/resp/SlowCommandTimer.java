@@ -126,6 +126,12 @@ final class SlowCommandTimer {
 
     private void log(RespCaller connection, long nanos, List<byte[]> arguments) {
         shared.slowLog()
-                .add(shared.node().clock().millis(), nanos, arguments, connection.client(), tuning.slowEntriesMax());
+                .add(
+                        shared.node().clock().millis(),
+                        nanos,
+                        arguments,
+                        connection.client().address(),
+                        connection.client().name(),
+                        tuning.slowEntriesMax());
     }
 }

@@ -28,10 +28,10 @@ public final class SlowLog {
     private final ArrayDeque<Entry> newestFirst = new ArrayDeque<>();
     private long nextId;
 
-    synchronized void add(long nowMillis, long nanos, List<byte[]> arguments, RespClientState client, int entriesMax) {
+    synchronized void add(
+            long nowMillis, long nanos, List<byte[]> arguments, String address, String clientName, int entriesMax) {
         if (entriesMax > 0) {
-            newestFirst.addFirst(
-                    new Entry(nextId++, nowMillis / 1000, nanos / 1000, arguments, client.address(), client.name()));
+            newestFirst.addFirst(new Entry(nextId++, nowMillis / 1000, nanos / 1000, arguments, address, clientName));
         }
         while (newestFirst.size() > entriesMax) {
             newestFirst.removeLast();

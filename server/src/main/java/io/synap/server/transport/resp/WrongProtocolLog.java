@@ -16,7 +16,7 @@ final class WrongProtocolLog {
     private long loggedNanos;
     private long unlogged;
 
-    synchronized void refused(RespClientState client) {
+    synchronized void refused(long clientId, String address) {
         long now = System.nanoTime();
         if (logged && now - loggedNanos < SILENCE_NANOS) {
             unlogged++;
@@ -25,8 +25,8 @@ final class WrongProtocolLog {
         LOG.warn(
                 "connection {} from {} closed: it sent HTTP or TLS to the port of the Redis protocol. Its address is"
                         + " wrong, or a web page tries to send commands ({} more since this was last logged)",
-                client.id(),
-                client.address(),
+                clientId,
+                address,
                 unlogged);
         logged = true;
         loggedNanos = now;

@@ -26,6 +26,9 @@ import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.data.pubsub.PubSubLimits;
 import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.queue.QueueLimits;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.lifecycle.family.RespCommandFamilies;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Clock;
@@ -54,6 +57,7 @@ public final class RespTestServer implements AutoCloseable {
     private final DelayedQuorum.@Nullable OfNode majority;
     private final DataNode node;
     private final PubSubService pubSub;
+    private final RespCommandFamilies families;
     private final RespServer server;
     private final int port;
     private final AtomicInteger bufferLimits = new AtomicInteger();
@@ -87,6 +91,7 @@ public final class RespTestServer implements AutoCloseable {
                 change.apply(RespSettings.defaults("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
         pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
         LiveSettings live = new LiveSettings(SynapConfig.defaults());
+        families = families(node, pubSub, live);
         server = new RespServer(
                 vertx,
                 settings,
@@ -94,8 +99,7 @@ public final class RespTestServer implements AutoCloseable {
                 PeerTls.NONE,
                 node,
                 control,
-                pubSub,
-                new FakeAdmin(live, TestAccounts.of(node)),
+                families,
                 () -> new FakeMetrics(bufferLimits));
         live.onChange(changed -> server.change(new RespDynamicSettings(
                 changed.resp().connectionsMax(),
@@ -112,10 +116,18 @@ public final class RespTestServer implements AutoCloseable {
                 RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
                 node,
                 control,
-                pubSub,
-                new FakeAdmin(new LiveSettings(SynapConfig.defaults()), TestAccounts.of(node)));
+                families(node, pubSub, new LiveSettings(SynapConfig.defaults())));
         return (access, loop, bytesMax) ->
                 new InProcessRespExecutor(shared, new FakeMetrics(new AtomicInteger()), access, loop, bytesMax);
+    }
+
+    private static RespCommandFamilies families(DataNode node, PubSubService pubSub, LiveSettings live) {
+        return new RespCommandFamilies(
+                StreamLimits.DEFAULTS,
+                new QueueLimits(1024 * 1024, 10_000),
+                pubSub,
+                new SharedScriptState(node),
+                new FakeAdmin(live, TestAccounts.of(node)));
     }
 
     static RespTestServer start() {
@@ -168,8 +180,7 @@ public final class RespTestServer implements AutoCloseable {
                 usual.pushBytesMax(),
                 usual.buffersBytesMax(),
                 usual.heldBatchesMax(),
-                usual.streams(),
-                usual.queues()));
+                usual.eventBytesMax()));
     }
 
     static RespTestServer withMemory(long memoryMax) {
@@ -237,8 +248,7 @@ public final class RespTestServer implements AutoCloseable {
                 pushBytesMax,
                 buffersMax,
                 settings.heldBatchesMax(),
-                settings.streams(),
-                settings.queues());
+                settings.eventBytesMax());
     }
 
     private static <T> T join(Future<T> future) {
@@ -267,6 +277,10 @@ public final class RespTestServer implements AutoCloseable {
     /** The number of connections that were closed because their buffers exceeded a limit. */
     int bufferLimitsExceeded() {
         return bufferLimits.get();
+    }
+
+    public SharedScriptState scripts() {
+        return families.scripts();
     }
 
     RespServer server() {

@@ -65,7 +65,7 @@ class SlowLogTest {
             configure(client, "slowlog-log-slower-than", 0);
             client.call("AUTH", "default", "hunter2");
             client.call("HELLO", "2", "AUTH", "default", "hunter2");
-            client.call("REPLCONF", RespReplicationCommands.FORWARDED, "hunter2", "127.0.0.1:1", "2", "", "", "");
+            client.call("REPLCONF", RespLeaderForwarder.FORWARDED, "hunter2", "127.0.0.1:1", "2", "", "", "");
             assertThat(client.call("SLOWLOG", "GET", "-1")).doesNotContain("hunter2");
         }
     }

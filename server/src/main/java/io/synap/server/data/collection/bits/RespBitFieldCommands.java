@@ -7,8 +7,8 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
 
 /**
  * SETBIT, GETBIT and BITFIELD: read and write single bits, and integers of up to 64 bits. Bit 0 is the highest bit of the first
@@ -49,13 +49,13 @@ final class RespBitFieldCommands {
     private KeyspaceEventType event = KeyspaceEventType.SETBIT;
 
     /** In a shard transaction. */
-    void getBit(RespCommandRequest request) {
+    void getBit(RespCommandContext request) {
         readBit(request);
         request.reply().integer(load(StringValueAccessor.read(request, 1)));
     }
 
     /** In a shard transaction. */
-    void setBit(RespCommandRequest request) {
+    void setBit(RespCommandContext request) {
         readBit(request);
         long bit = request.integerOr(3, -1);
         if (bit != 0 && bit != 1) {
@@ -70,7 +70,7 @@ final class RespBitFieldCommands {
         request.reply().integer(before);
     }
 
-    private void readBit(RespCommandRequest request) {
+    private void readBit(RespCommandContext request) {
         isSigned = false;
         bits = 1;
         offset = offset(request.integerOr(2, -1), 1);
@@ -83,7 +83,7 @@ final class RespBitFieldCommands {
         return number * unit;
     }
 
-    void bitField(RespCommandRequest request, boolean onlyReads) {
+    void bitField(RespCommandContext request, boolean onlyReads) {
         int count = 0;
         long lastWritten = -1;
         for (int at = next(request, 2); at > 0; at = next(request, at)) {
@@ -117,7 +117,7 @@ final class RespBitFieldCommands {
     }
 
     /** Reads the subcommand at or after an argument. Returns the argument after it, or 0 if there is no further one. */
-    private int next(RespCommandRequest request, int from) {
+    private int next(RespCommandContext request, int from) {
         int at = from;
         for (; at + 1 < request.count() && request.is(at, "OVERFLOW"); at += 2) {
             overflow = overflow(request, at + 1);
@@ -146,7 +146,7 @@ final class RespBitFieldCommands {
         return end;
     }
 
-    private static Overflow overflow(RespCommandRequest request, int index) {
+    private static Overflow overflow(RespCommandContext request, int index) {
         for (Overflow each : Overflow.values()) {
             if (request.is(index, each.name())) {
                 return each;
@@ -156,14 +156,14 @@ final class RespBitFieldCommands {
     }
 
     /** The integer that follows a first character in an argument; -1 if it has another form. */
-    private static long afterLetter(RespCommandRequest request, int index, char first) {
+    private static long afterLetter(RespCommandContext request, int index, char first) {
         long address = request.address(index);
         int length = request.length(index);
         boolean matches = length > 1 && RawMemory.getByte(address) == first && RespText.isLong(address + 1, length - 1);
         return matches ? RespText.toLong(address + 1, length - 1) : -1;
     }
 
-    private void execute(RespCommandRequest request, long entry) {
+    private void execute(RespCommandContext request, long entry) {
         long before = load(entry);
         if (verb == Verb.GET) {
             request.reply().integer(before);
@@ -212,7 +212,7 @@ final class RespBitFieldCommands {
         return narrowed(word >>> (64 - bits));
     }
 
-    private void store(RespCommandRequest request, long value) {
+    private void store(RespCommandContext request, long value) {
         for (int i = 0; i < bits; i++) {
             int position = (int) (offset % 8) + i;
             long address = window.address() + position / 8;
@@ -223,7 +223,7 @@ final class RespBitFieldCommands {
         patch(request, offset / 8, windowBytes());
     }
 
-    private void patch(RespCommandRequest request, long at, int length) {
+    private void patch(RespCommandContext request, long at, int length) {
         StringValueAccessor.patch(request, 1, event, at, window.address(), length);
         event = KeyspaceEventType.NONE;
     }

@@ -8,9 +8,9 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.collection.ResumableCommand;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 
@@ -56,7 +56,7 @@ final class RespBitOpCommand implements ResumableCommand {
         return isRunning;
     }
 
-    void execute(RespCommandRequest request) {
+    void execute(RespCommandContext request) {
         operator = Arrays.stream(Operator.values())
                 .filter(each -> request.is(1, each.name()))
                 .findAny()
@@ -72,7 +72,7 @@ final class RespBitOpCommand implements ResumableCommand {
     }
 
     @Override
-    public boolean step(RespCommandRequest request) {
+    public boolean step(RespCommandContext request) {
         if (!remaining.isEmpty()) {
             advance();
             return false;
@@ -107,7 +107,7 @@ final class RespBitOpCommand implements ResumableCommand {
     }
 
     /** The order of the sources does not matter, so the small ones are combined at once. */
-    private void start(RespCommandRequest request, long[] entries) {
+    private void start(RespCommandContext request, long[] entries) {
         var lengths =
                 Arrays.stream(entries).mapToInt(StringValueAccessor::length).summaryStatistics();
         if (lengths.getSum() > SOURCE_BYTES_MAX) {
@@ -153,7 +153,7 @@ final class RespBitOpCommand implements ResumableCommand {
         }
     }
 
-    private void finish(RespCommandRequest request) {
+    private void finish(RespCommandContext request) {
         if (longest == 0) {
             StringValueAccessor.delete(request, DESTINATION);
         } else {

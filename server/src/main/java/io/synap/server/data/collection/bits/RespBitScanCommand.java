@@ -5,8 +5,8 @@ import io.synap.engine.memory.LargeValue;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.collection.ResumableCommand;
+import io.synap.server.transport.resp.RespCommandContext;
 import org.jspecify.annotations.Nullable;
 
 /** One BITCOUNT or BITPOS. A long range is read in steps, from the value as it was at the start. Confined to one event loop. */
@@ -36,11 +36,11 @@ final class RespBitScanCommand implements ResumableCommand {
         this.buffer = buffer;
     }
 
-    static void count(RespCommandRequest request, long buffer) {
+    static void count(RespCommandContext request, long buffer) {
         request.run(new RespBitScanCommand(COUNT, buffer));
     }
 
-    static void position(RespCommandRequest request, long buffer) {
+    static void position(RespCommandContext request, long buffer) {
         long bit = request.integer(2);
         if (bit != 0 && bit != 1) {
             throw CollectionArgumentParser.error("The bit argument must be 1 or 0.");
@@ -49,7 +49,7 @@ final class RespBitScanCommand implements ResumableCommand {
     }
 
     @Override
-    public boolean step(RespCommandRequest request) {
+    public boolean step(RespCommandContext request) {
         if (retained == null) {
             start(request);
         } else {
@@ -62,7 +62,7 @@ final class RespBitScanCommand implements ResumableCommand {
         return from > to;
     }
 
-    private void start(RespCommandRequest request) {
+    private void start(RespCommandContext request) {
         request.access().begin(CollectionAccessor.shards(request, 1, 1));
         try {
             long entry = StringValueAccessor.read(request, 1);
@@ -82,7 +82,7 @@ final class RespBitScanCommand implements ResumableCommand {
         }
     }
 
-    private void readRange(RespCommandRequest request, long length) {
+    private void readRange(RespCommandContext request, long length) {
         int first = wanted == COUNT ? 2 : 3;
         int given = request.count() - first;
         if (given > 3 || (wanted == COUNT && given == 1)) {

@@ -4,7 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.server.data.collection.CollectionAccessor;
-import io.synap.server.data.collection.RespCollectionCommands.Table;
+import io.synap.server.transport.resp.RespCommandTable;
 
 /** The handlers of this package. */
 public final class RespBitmapCommands {
@@ -14,7 +14,7 @@ public final class RespBitmapCommands {
     private RespBitmapCommands() {}
 
     /** Creates the handlers for one thread. */
-    public static void register(Table table) {
+    public static void register(RespCommandTable table) {
         RespBitFieldCommands fields = new RespBitFieldCommands();
         table.add("GETBIT", CollectionAccessor.locked(1, fields::getBit));
         table.add("SETBIT", CollectionAccessor.locked(1, fields::setBit));

@@ -1,8 +1,8 @@
 package io.synap.server.data.collection.bits;
 
 import io.synap.server.data.collection.CollectionAccessor;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
 import java.util.Arrays;
 
 /** PFADD, PFCOUNT and PFMERGE. Confined to one event loop. */
@@ -16,7 +16,7 @@ final class RespHyperLogLogCommands {
     private final int[] changed = new int[PATCHES_MAX];
 
     /** In a shard transaction. */
-    void add(RespCommandRequest request) {
+    void add(RespCommandContext request) {
         long entry = StringValueAccessor.find(request, 1);
         sketch.load(entry);
         boolean wasDense = sketch.isDense();
@@ -44,17 +44,17 @@ final class RespHyperLogLogCommands {
         request.reply().integer(changes > 0 || entry == 0);
     }
 
-    private void patch(RespCommandRequest request, KeyspaceEventType event, int offset, int length) {
+    private void patch(RespCommandContext request, KeyspaceEventType event, int offset, int length) {
         StringValueAccessor.patch(request, 1, event, offset, sketch.address() + offset, length);
     }
 
-    private void store(RespCommandRequest request) {
+    private void store(RespCommandContext request) {
         var _ = sketch.outdate();
         StringValueAccessor.set(request, 1, KeyspaceEventType.PFADD, sketch.address(), sketch.length(), true);
     }
 
     /** Unlike Redis it does not store the count, so that a read changes nothing. */
-    void count(RespCommandRequest request) {
+    void count(RespCommandContext request) {
         begin(request);
         try {
             long entry = request.count() == 2 ? StringValueAccessor.find(request, 1) : 0;
@@ -69,7 +69,7 @@ final class RespHyperLogLogCommands {
         }
     }
 
-    void merge(RespCommandRequest request) {
+    void merge(RespCommandContext request) {
         begin(request);
         try {
             boolean isAnyDense = unite(request);
@@ -87,13 +87,13 @@ final class RespHyperLogLogCommands {
         }
     }
 
-    private static void begin(RespCommandRequest request) {
+    private static void begin(RespCommandContext request) {
         RespBitmapCommands.ensureFewKeys(request.count() - 1);
         request.access().begin(CollectionAccessor.shards(request, 1, request.count() - 1));
     }
 
     /** Calculates the maxima of the registers of all keys. Returns whether one of the keys is dense. */
-    private boolean unite(RespCommandRequest request) {
+    private boolean unite(RespCommandContext request) {
         Arrays.fill(maxima, (byte) 0);
         boolean isAnyDense = false;
         for (int key = 1; key < request.count(); key++) {

@@ -6,8 +6,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.RespCommandRequest;
-import io.synap.server.data.collection.RespReplyWriter;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +37,7 @@ final class RespLcsCommand {
 
     private RespLcsCommand() {}
 
-    static void execute(RespCommandRequest request) {
+    static void execute(RespCommandContext request) {
         RespLcsCommand search = new RespLcsCommand();
         search.read(request);
         try (Arena arena = Arena.ofConfined()) {
@@ -45,7 +45,7 @@ final class RespLcsCommand {
         }
     }
 
-    private void read(RespCommandRequest request) {
+    private void read(RespCommandContext request) {
         request.access().begin(CollectionAccessor.shards(request, 1, 2));
         try {
             long first = find(request, 1);
@@ -62,7 +62,7 @@ final class RespLcsCommand {
         }
     }
 
-    private static long find(RespCommandRequest request, int key) {
+    private static long find(RespCommandContext request, int key) {
         try {
             return StringValueAccessor.read(request, key);
         } catch (SynapException refused) {
@@ -72,7 +72,7 @@ final class RespLcsCommand {
         }
     }
 
-    private static byte[] copy(RespCommandRequest request, long entry) {
+    private static byte[] copy(RespCommandContext request, long entry) {
         int length = StringValueAccessor.length(entry);
         if (length > STRING_BYTES_MAX) {
             throw CollectionArgumentParser.error("String too long for LCS");
@@ -84,7 +84,7 @@ final class RespLcsCommand {
         return RawMemory.toArray(bytes, length);
     }
 
-    private void readOptions(RespCommandRequest request) {
+    private void readOptions(RespCommandContext request) {
         for (int i = 3; i < request.count(); i++) {
             if (request.is(i, "IDX")) {
                 wantsMatches = true;
@@ -155,7 +155,7 @@ final class RespLcsCommand {
         return matches;
     }
 
-    private void reply(RespReplyWriter reply, List<Match> matches) {
+    private void reply(RespReplyEncoder reply, List<Match> matches) {
         int length = matches.stream().mapToInt(Match::length).sum();
         if (wantsLength) {
             reply.integer(length);
@@ -179,7 +179,7 @@ final class RespLcsCommand {
         }
     }
 
-    private void reply(RespReplyWriter reply, Match match) {
+    private void reply(RespReplyEncoder reply, Match match) {
         reply.array(withLengths ? 3 : 2);
         for (int first : new int[] {match.left, match.right}) {
             reply.array(2);

@@ -9,8 +9,8 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.data.collection.CollectionAccessor;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
 
 /** Reads and writes the strings that the arguments of a command name, within a shard transaction. Stateless. */
 final class StringValueAccessor {
@@ -18,12 +18,12 @@ final class StringValueAccessor {
     private StringValueAccessor() {}
 
     /** The entry of a key; 0 if it is absent. It is valid until the next write. */
-    static long find(RespCommandRequest request, int key) {
+    static long find(RespCommandContext request, int key) {
         return request.access().findLocked(request.key(key), request.length(key), ValueType.STRING);
     }
 
     /** As {@link #find}; an absent key counts as a miss. */
-    static long read(RespCommandRequest request, int key) {
+    static long read(RespCommandContext request, int key) {
         long entry = find(request, key);
         if (entry == 0) {
             request.missed();
@@ -37,7 +37,7 @@ final class StringValueAccessor {
     }
 
     /** Keeps the large value of a key's entry as it is now. */
-    static LargeValue retain(RespCommandRequest request, int key, long entry) {
+    static LargeValue retain(RespCommandContext request, int key, long entry) {
         return request.access()
                 .shard(HashSlots.shardOf(request.address(key), request.length(key)))
                 .retainLarge(entry);
@@ -45,22 +45,22 @@ final class StringValueAccessor {
 
     /** Replaces the value of a key, and with {@code keeps} leaves its deadline. */
     static void set(
-            RespCommandRequest request, int key, KeyspaceEventType event, long value, int length, boolean keeps) {
+            RespCommandContext request, int key, KeyspaceEventType event, long value, int length, boolean keeps) {
         write(request, key, event, OperationType.SET, keeps ? OperationFlags.KEEP_DEADLINE : 0, 0, value, length);
     }
 
     /** Overwrites bytes of a value, which grows if necessary. */
     static void patch(
-            RespCommandRequest request, int key, KeyspaceEventType event, long offset, long bytes, int length) {
+            RespCommandContext request, int key, KeyspaceEventType event, long offset, long bytes, int length) {
         write(request, key, event, OperationType.SET_RANGE, OperationFlags.HAS_ARGUMENT, offset, bytes, length);
     }
 
-    static void delete(RespCommandRequest request, int key) {
+    static void delete(RespCommandContext request, int key) {
         write(request, key, KeyspaceEventType.DEL, OperationType.DELETE, 0, 0, 0, 0);
     }
 
     private static void write(
-            RespCommandRequest request,
+            RespCommandContext request,
             int key,
             KeyspaceEventType event,
             byte type,

@@ -4,7 +4,7 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.resp.DoubleText;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.transport.resp.RespCommandContext;
 
 /** The arguments of a search for positions. Confined to one event loop. */
 final class GeoQuery {
@@ -64,7 +64,7 @@ final class GeoQuery {
     private double halfHeight;
 
     /** @param source is searched; which error comes first depends on it */
-    GeoQuery(RespCommandRequest request, Form form, CollectionCursor source) {
+    GeoQuery(RespCommandContext request, Form form, CollectionCursor source) {
         this.form = form;
         this.destination = form == Form.GEOSEARCHSTORE ? 1 : 0;
         if (form == Form.GEORADIUS || form == Form.GEORADIUS_RO) {
@@ -84,7 +84,7 @@ final class GeoQuery {
         sorted |= counted && !any;
     }
 
-    private boolean readFlag(RespCommandRequest request, int at) {
+    private boolean readFlag(RespCommandContext request, int at) {
         if (request.is(at, "WITHDIST")) {
             withDistance = true;
         } else if (request.is(at, "WITHHASH")) {
@@ -105,7 +105,7 @@ final class GeoQuery {
     }
 
     /** Returns the number of arguments that it has read. */
-    private int readSearchOption(RespCommandRequest request, int at, CollectionCursor source) {
+    private int readSearchOption(RespCommandContext request, int at, CollectionCursor source) {
         int rest = request.count() - at - 1;
         if (request.is(at, "FROMMEMBER") && rest >= 1 && !hasPosition) {
             readMember(request, at + 1, source);
@@ -126,7 +126,7 @@ final class GeoQuery {
         return readOption(request, at);
     }
 
-    private int readOption(RespCommandRequest request, int at) {
+    private int readOption(RespCommandContext request, int at) {
         boolean mayStore = form == Form.GEORADIUS || form == Form.GEORADIUSBYMEMBER;
         if (at + 1 < request.count() && request.is(at, "COUNT")) {
             counted = true;
@@ -143,14 +143,14 @@ final class GeoQuery {
         return 2;
     }
 
-    private void readPosition(RespCommandRequest request, int at) {
+    private void readPosition(RespCommandContext request, int at) {
         hasPosition = true;
         longitude = RespSortedSetCommands.number(request, at);
         latitude = RespSortedSetCommands.number(request, at + 1);
         RespGeoCommands.check(longitude, latitude);
     }
 
-    private void readMember(RespCommandRequest request, int at, CollectionCursor source) {
+    private void readMember(RespCommandContext request, int at, CollectionCursor source) {
         member = at;
         if (CollectionAccessor.find(request, source, member)) {
             longitude = Geohash.longitude(source.score());
@@ -160,7 +160,7 @@ final class GeoQuery {
         }
     }
 
-    private void readCircle(RespCommandRequest request, int at) {
+    private void readCircle(RespCommandContext request, int at) {
         isCircle = true;
         halfWidth = length(request, at, "radius");
         halfHeight = halfWidth;
@@ -170,7 +170,7 @@ final class GeoQuery {
         unit = RespGeoCommands.unit(request, at + 1);
     }
 
-    private void readBox(RespCommandRequest request, int at) {
+    private void readBox(RespCommandContext request, int at) {
         isBox = true;
         halfWidth = length(request, at, "width") / 2;
         halfHeight = length(request, at + 1, "height") / 2;
@@ -180,7 +180,7 @@ final class GeoQuery {
         unit = RespGeoCommands.unit(request, at + 2);
     }
 
-    private static double length(RespCommandRequest request, int at, String name) {
+    private static double length(RespCommandContext request, int at, String name) {
         double length = DoubleText.parse(request.address(at), request.length(at));
         if (Double.isNaN(length)) {
             throw CollectionArgumentParser.error("need numeric " + name);
@@ -188,7 +188,7 @@ final class GeoQuery {
         return length;
     }
 
-    private void check(RespCommandRequest request) {
+    private void check(RespCommandContext request) {
         if (destination > 0 && details() > 0) {
             throw CollectionArgumentParser.error((form.isSearch() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS")
                     + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");

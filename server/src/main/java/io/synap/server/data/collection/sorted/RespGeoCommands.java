@@ -8,9 +8,9 @@ import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.resp.DoubleText;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.RespCollectionCommands;
-import io.synap.server.data.collection.RespCommandRequest;
-import io.synap.server.data.collection.RespReplyWriter;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
@@ -24,7 +24,7 @@ final class RespGeoCommands {
         this.keys = keys;
     }
 
-    void register(RespCollectionCommands.Table table) {
+    void register(RespCommandTable table) {
         table.add("GEOADD", this::add);
         table.add("GEOPOS", locked(1, this::positions));
         table.add("GEOHASH", locked(1, this::hashes));
@@ -34,7 +34,7 @@ final class RespGeoCommands {
         }
     }
 
-    private void add(RespCommandRequest request) {
+    private void add(RespCommandContext request) {
         int conditions = 0;
         boolean countsChanges = false;
         int first = 2;
@@ -70,7 +70,7 @@ final class RespGeoCommands {
     }
 
     /** The meters of the unit in an argument. */
-    static double unit(RespCommandRequest request, int index) {
+    static double unit(RespCommandContext request, int index) {
         if (request.is(index, "M") || request.is(index, "KM")) {
             return request.is(index, "M") ? 1 : 1000;
         }
@@ -80,7 +80,7 @@ final class RespGeoCommands {
         throw CollectionArgumentParser.error("unsupported unit provided. please use M, KM, FT, MI");
     }
 
-    private void positions(RespCommandRequest request) {
+    private void positions(RespCommandContext request) {
         CollectionCursor items = keys.read(request, 1, SORTED_SET);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
@@ -92,7 +92,7 @@ final class RespGeoCommands {
         }
     }
 
-    private void hashes(RespCommandRequest request) {
+    private void hashes(RespCommandContext request) {
         CollectionCursor items = keys.read(request, 1, SORTED_SET);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
@@ -104,7 +104,7 @@ final class RespGeoCommands {
         }
     }
 
-    private void distance(RespCommandRequest request) {
+    private void distance(RespCommandContext request) {
         if (request.count() > 5) {
             throw CollectionArgumentParser.syntax();
         }
@@ -121,14 +121,14 @@ final class RespGeoCommands {
         replyDistance(request.reply(), meters / unit);
     }
 
-    static void replyPosition(RespReplyWriter reply, double score) {
+    static void replyPosition(RespReplyEncoder reply, double score) {
         reply.array(2);
         reply.real(coordinate(Geohash.longitude(score)));
         reply.real(coordinate(Geohash.latitude(score)));
     }
 
     /** A distance has four places, and is a bulk string in RESP3 too. */
-    static void replyDistance(RespReplyWriter reply, double distance) {
+    static void replyDistance(RespReplyEncoder reply, double distance) {
         reply.bulk(BigDecimal.valueOf((long) Math.rint(distance * 10_000), 4).toPlainString());
     }
 

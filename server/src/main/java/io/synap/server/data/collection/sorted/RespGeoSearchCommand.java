@@ -6,9 +6,9 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
-import io.synap.server.data.collection.RespCommandRequest;
-import io.synap.server.data.collection.RespReplyWriter;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import java.util.Collections;
 import java.util.Iterator;
 
@@ -31,7 +31,7 @@ final class RespGeoSearchCommand extends SortedResultCommand {
         this.area = query.area();
     }
 
-    static void execute(CollectionAccessor keys, RespCommandRequest request, GeoQuery.Form form) {
+    static void execute(CollectionAccessor keys, RespCommandContext request, GeoQuery.Form form) {
         GeoQuery query;
         request.access().begin(CollectionAccessor.shards(request, form.source, form.source));
         try {
@@ -43,7 +43,7 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     }
 
     @Override
-    void begin(RespCommandRequest request) {
+    void begin(RespCommandContext request) {
         // The member at the centre may have moved since the arguments were checked.
         query = new GeoQuery(request, form, sources.getFirst());
         area = query.area();
@@ -52,7 +52,7 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     }
 
     @Override
-    boolean collect(RespCommandRequest request) {
+    boolean collect(RespCommandContext request) {
         CollectionCursor items = sources.getFirst();
         for (int i = 0; i < ITEMS; i++) {
             if (query.any && rows.size() == query.count) {
@@ -81,12 +81,12 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     }
 
     @Override
-    boolean sort(RespCommandRequest request) {
+    boolean sort(RespCommandContext request) {
         return query.sorted ? rows.sortSome(SortBuffer.TieBreak.UNCHANGED, query.descending) : rows.listSome();
     }
 
     @Override
-    protected void finish(RespCommandRequest request) {
+    protected void finish(RespCommandContext request) {
         int count = (int) Math.min(rows.size(), query.count);
         if (query.destination > 0) {
             KeyspaceEventType event = form == GeoQuery.Form.GEOSEARCHSTORE
@@ -112,7 +112,7 @@ final class RespGeoSearchCommand extends SortedResultCommand {
         return SortBuffer.number(SortBuffer.detail(row));
     }
 
-    private void write(RespReplyWriter reply, long row) {
+    private void write(RespReplyEncoder reply, long row) {
         if (query.details() > 0) {
             reply.array(1 + query.details());
         }

@@ -13,9 +13,9 @@ import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.data.collection.LargeOperationBuilder;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
-import io.synap.server.data.collection.RespCollectionCommands;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -58,7 +58,7 @@ final class RespSortCommand extends SortedResultCommand {
         int destination;
 
         /** Returns the number of arguments that it has read. */
-        int read(RespCommandRequest request, int at, boolean mayStore) {
+        int read(RespCommandContext request, int at, boolean mayStore) {
             int rest = request.count() - at - 1;
             if (request.is(at, "ASC") || request.is(at, "DESC")) {
                 descending = request.is(at, "DESC");
@@ -97,13 +97,13 @@ final class RespSortCommand extends SortedResultCommand {
         this.name = name;
     }
 
-    static void register(RespCollectionCommands.Table table, CollectionAccessor keys) {
+    static void register(RespCommandTable table, CollectionAccessor keys) {
         NativeByteString name = new NativeByteString();
         table.add("SORT", request -> request.run(new RespSortCommand(keys, parse(request, true), name)));
         table.add("SORT_RO", request -> request.run(new RespSortCommand(keys, parse(request, false), name)));
     }
 
-    private static Options parse(RespCommandRequest request, boolean mayStore) {
+    private static Options parse(RespCommandContext request, boolean mayStore) {
         Options options = new Options();
         for (int i = 2; i < request.count(); ) {
             i += options.read(request, i, mayStore);
@@ -115,13 +115,13 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     @Override
-    protected CollectionCursor open(RespCommandRequest request, int key) {
+    protected CollectionCursor open(RespCommandContext request, int key) {
         ValueType type = typeOf(request, key);
         return keys.read(request, key, type == ValueType.LIST || type == ValueType.SET ? type : SORTED_SET);
     }
 
     @Override
-    protected boolean advance(RespCommandRequest request) {
+    protected boolean advance(RespCommandContext request) {
         boolean atOnce = sources.getFirst().size() * (options.gets.size() + 1) <= ATOMIC_VALUES_MAX;
         boolean done;
         do {
@@ -131,7 +131,7 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     @Override
-    void begin(RespCommandRequest request) {
+    void begin(RespCommandContext request) {
         CollectionCursor items = sources.getFirst();
         long size = items.size();
         boolean isSet = size > 0 && items.type() == ValueType.SET;
@@ -155,7 +155,7 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     @Override
-    boolean collect(RespCommandRequest request) {
+    boolean collect(RespCommandContext request) {
         CollectionCursor items = sources.getFirst();
         for (int i = 0; i < ITEMS && unread > 0; i++, unread--) {
             if (sorts) {
@@ -196,7 +196,7 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     @Override
-    boolean sort(RespCommandRequest request) {
+    boolean sort(RespCommandContext request) {
         SortBuffer.TieBreak ties =
                 alpha && !by.isElement() ? SortBuffer.TieBreak.BY_DETAIL : SortBuffer.TieBreak.BY_MEMBER;
         if (!(sorts ? rows.sortSome(ties, options.descending) : rows.listSome())) {
@@ -217,7 +217,7 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     @Override
-    protected void finish(RespCommandRequest request) {
+    protected void finish(RespCommandContext request) {
         if (options.destination > 0) {
             try (LargeOperationBuilder out =
                     replace(keys, request, options.destination, ValueType.LIST, values.size())) {

@@ -8,10 +8,10 @@ import io.synap.protocol.resp.DoubleText;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
-import io.synap.server.data.collection.RespCollectionCommands;
-import io.synap.server.data.collection.RespCommandRequest;
-import io.synap.server.data.collection.RespReplyWriter;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -80,7 +80,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         this.firstOption = lastKey + 1;
     }
 
-    static void register(RespCollectionCommands.Table table, CollectionAccessor keys) {
+    static void register(RespCommandTable table, CollectionAccessor keys) {
         for (Kind kind : Kind.values()) {
             table.add(kind.name(), request -> execute(keys, request, kind, Result.REPLIED));
             table.add(kind + "STORE", request -> execute(keys, request, kind, Result.STORED));
@@ -88,7 +88,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         table.add("ZINTERCARD", request -> execute(keys, request, Kind.ZINTER, Result.COUNTED));
     }
 
-    private static void execute(CollectionAccessor keys, RespCommandRequest request, Kind kind, Result result) {
+    private static void execute(CollectionAccessor keys, RespCommandContext request, Kind kind, Result result) {
         int at = result == Result.STORED ? 2 : 1;
         long count = request.integer(at);
         if (count < 1) {
@@ -101,12 +101,12 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     @Override
-    protected CollectionCursor open(RespCommandRequest request, int key) {
+    protected CollectionCursor open(RespCommandContext request, int key) {
         return keys.read(request, key, typeOf(request, key) == ValueType.SET ? ValueType.SET : SORTED_SET);
     }
 
     @Override
-    void begin(RespCommandRequest request) {
+    void begin(RespCommandContext request) {
         inputs.clear();
         sources.forEach(items -> inputs.add(new Input(items, 1)));
         for (int i = firstOption; i < request.count(); ) {
@@ -122,7 +122,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     /** Returns the number of arguments that it has read. */
-    private int readOption(RespCommandRequest request, int at) {
+    private int readOption(RespCommandContext request, int at) {
         int rest = request.count() - at - 1;
         boolean weighs = kind != Kind.ZDIFF && result != Result.COUNTED;
         if (weighs && rest >= inputs.size() && request.is(at, "WEIGHTS")) {
@@ -159,7 +159,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     @Override
-    boolean collect(RespCommandRequest request) {
+    boolean collect(RespCommandContext request) {
         if (result == Result.STORED) {
             checkStored(request, rows.size());
         }
@@ -204,12 +204,12 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     @Override
-    boolean sort(RespCommandRequest request) {
+    boolean sort(RespCommandContext request) {
         return rows.sortSome(SortBuffer.TieBreak.BY_MEMBER, false);
     }
 
     @Override
-    protected void finish(RespCommandRequest request) {
+    protected void finish(RespCommandContext request) {
         switch (result) {
             case COUNTED -> request.reply().integer(counted);
             case STORED -> store(request, 1, KeyspaceEventType.valueOf(kind + "STORE"), rows.size(), SortBuffer::score);
@@ -220,7 +220,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         }
     }
 
-    private void write(RespReplyWriter reply, long row) {
+    private void write(RespReplyEncoder reply, long row) {
         if (withScores && reply.isResp3()) {
             reply.array(2);
         }

@@ -19,12 +19,12 @@ import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.data.collection.ItemReplyFormat;
 import io.synap.server.data.collection.MultiKeyPop;
 import io.synap.server.data.collection.RangeReplyWriter;
-import io.synap.server.data.collection.RespCollectionCommands;
 import io.synap.server.data.collection.RespCollectionScanCommand;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.collection.RespRandomMemberCommand;
-import io.synap.server.data.collection.RespReplyWriter;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespReplyEncoder;
 
 /** The commands on single members of sorted sets, and the pops. Confined to one event loop. */
 public final class RespSortedSetCommands {
@@ -55,7 +55,7 @@ public final class RespSortedSetCommands {
     }
 
     /** Creates all handlers of this package. */
-    public static void register(RespCollectionCommands.Table table, CollectionAccessor keys) {
+    public static void register(RespCommandTable table, CollectionAccessor keys) {
         new RespSortedSetCommands(keys).register(table);
         new RespSortedSetRangeCommands(keys).register(table);
         RespSortedSetAlgebraCommand.register(table, keys);
@@ -63,7 +63,7 @@ public final class RespSortedSetCommands {
         RespSortCommand.register(table, keys);
     }
 
-    private void register(RespCollectionCommands.Table table) {
+    private void register(RespCommandTable table) {
         table.add("ZADD", request -> add(request, 0));
         table.add("ZINCRBY", request -> add(request, INCREMENTS));
         table.add("ZREM", request -> keys.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
@@ -94,12 +94,12 @@ public final class RespSortedSetCommands {
         table.add("BZMPOP", request -> popSeveral(request, true));
     }
 
-    private CollectionCursor read(RespCommandRequest request) {
+    private CollectionCursor read(RespCommandContext request) {
         return keys.read(request, 1, SORTED_SET);
     }
 
     /** @throws SynapException NOT_FLOAT */
-    static double number(RespCommandRequest request, int index) {
+    static double number(RespCommandContext request, int index) {
         double number = DoubleText.parse(request.address(index), request.length(index));
         if (Double.isNaN(number)) {
             throw new SynapException(ErrorCode.NOT_FLOAT);
@@ -112,7 +112,7 @@ public final class RespSortedSetCommands {
         return score + 0.0;
     }
 
-    private void add(RespCommandRequest request, int implied) {
+    private void add(RespCommandContext request, int implied) {
         int options = implied;
         int first = 2;
         for (; first < request.count() && option(request, first) != 0; first++) {
@@ -132,14 +132,14 @@ public final class RespSortedSetCommands {
     }
 
     /** Executes the operation of ZADD or GEOADD, and writes the reply. */
-    static void replyAdded(RespCommandRequest request, long operation, boolean countsChanges) {
+    static void replyAdded(RespCommandContext request, long operation, boolean countsChanges) {
         OperationOutcome outcome = CollectionAccessor.write(request, KeyspaceEventType.ZADD, operation);
         request.reply()
                 .integer(
                         outcome.number() + (countsChanges ? outcome.itemNumber(CollectionOperationWriter.CHANGED) : 0));
     }
 
-    private static int option(RespCommandRequest request, int index) {
+    private static int option(RespCommandContext request, int index) {
         // Scores begin with a digit or a sign, which come before the letters.
         if (request.length(index) == 0
                 || request.length(index) > 4
@@ -169,7 +169,7 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private void increment(RespCommandRequest request, int options, int at) {
+    private void increment(RespCommandContext request, int options, int at) {
         double amount = number(request, at);
         long member = request.address(at + 1);
         int length = request.length(at + 1);
@@ -201,7 +201,7 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private void scores(RespCommandRequest request) {
+    private void scores(RespCommandContext request) {
         CollectionCursor items = read(request);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
@@ -209,7 +209,7 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private static void score(RespCommandRequest request, CollectionCursor items, int member) {
+    private static void score(RespCommandContext request, CollectionCursor items, int member) {
         if (CollectionAccessor.find(request, items, member)) {
             request.reply().real(items.score());
         } else {
@@ -217,7 +217,7 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private void rank(RespCommandRequest request, boolean reversed) {
+    private void rank(RespCommandContext request, boolean reversed) {
         if (request.count() > 4) {
             throw request.arity();
         }
@@ -225,7 +225,7 @@ public final class RespSortedSetCommands {
         if (withScore && !request.is(3, "WITHSCORE")) {
             throw CollectionArgumentParser.syntax();
         }
-        RespReplyWriter reply = request.reply();
+        RespReplyEncoder reply = request.reply();
         CollectionCursor items = read(request);
         long rank = items.rankOf(request.address(2), request.length(2));
         long shown = reversed ? items.size() - 1 - rank : rank;
@@ -243,12 +243,12 @@ public final class RespSortedSetCommands {
     }
 
     /** Begins a list of members, and returns the format of each. With their scores they are pairs in RESP3, and flat in RESP2. */
-    static ItemReplyFormat beginList(RespReplyWriter reply, long members, boolean withScores) {
+    static ItemReplyFormat beginList(RespReplyEncoder reply, long members, boolean withScores) {
         reply.array(Math.toIntExact(withScores && !reply.isResp3() ? 2 * members : members));
         return !withScores ? ItemReplyFormat.MEMBER : reply.isResp3() ? PAIR : MEMBER_AND_SCORE;
     }
 
-    private void pop(RespCommandRequest request, boolean lowest) {
+    private void pop(RespCommandContext request, boolean lowest) {
         if (request.count() > 3) {
             throw CollectionArgumentParser.syntax();
         }
@@ -263,7 +263,7 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private void popOrWait(RespCommandRequest request, boolean lowest) {
+    private void popOrWait(RespCommandContext request, boolean lowest) {
         int last = request.count() - 1;
         MultiKeyPop.execute(
                 keys,
@@ -278,7 +278,7 @@ public final class RespSortedSetCommands {
                 });
     }
 
-    private void popSeveral(RespCommandRequest request, boolean waits) {
+    private void popSeveral(RespCommandContext request, boolean waits) {
         MultiKeyPop.Several pops = MultiKeyPop.Several.parse(request, waits ? 2 : 1, "MIN", "MAX");
         long timeoutMillis = waits ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
         MultiKeyPop.execute(keys, request, SORTED_SET, pops.firstKey(), pops.lastKey(), timeoutMillis, (key, items) -> {
@@ -290,7 +290,7 @@ public final class RespSortedSetCommands {
     }
 
     private void take(
-            RespCommandRequest request,
+            RespCommandContext request,
             int key,
             CollectionCursor items,
             long count,

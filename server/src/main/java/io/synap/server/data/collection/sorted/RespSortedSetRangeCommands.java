@@ -7,10 +7,11 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.LargeOperationBuilder;
-import io.synap.server.data.collection.RespCollectionCommands;
-import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.collection.sorted.SortedSetRangeQuery.Unit;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.RespCommandTable;
 import org.jspecify.annotations.Nullable;
 
 /** The commands on ranges of sorted sets. Confined to one event loop. */
@@ -22,7 +23,7 @@ final class RespSortedSetRangeCommands {
         this.keys = keys;
     }
 
-    void register(RespCollectionCommands.Table table) {
+    void register(RespCommandTable table) {
         table.add("ZRANGE", locked(1, request -> range(request, null, false)));
         table.add("ZREVRANGE", locked(1, request -> range(request, Unit.RANK, true)));
         table.add("ZRANGEBYSCORE", locked(1, request -> range(request, Unit.SCORE, false)));
@@ -38,7 +39,7 @@ final class RespSortedSetRangeCommands {
                 locked(1, request -> remove(request, Unit.SCORE, KeyspaceEventType.ZREMRANGEBYSCORE)));
         table.add(
                 "ZREMRANGEBYLEX", locked(1, request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX)));
-        RespCollectionCommands.Handler store = locked(2, this::store);
+        RespCommandHandler store = locked(2, this::store);
         table.add("ZRANGESTORE", request -> {
             if (CollectionAccessor.hasLogSpace(request)) {
                 store.execute(request);
@@ -46,14 +47,14 @@ final class RespSortedSetRangeCommands {
         });
     }
 
-    private void range(RespCommandRequest request, @Nullable Unit unit, boolean reversed) {
+    private void range(RespCommandContext request, @Nullable Unit unit, boolean reversed) {
         query.parse(request, 2, unit, reversed, false);
         CollectionCursor items = keys.read(request, 1, SORTED_SET);
         query.select(request, items);
         query.reply(request, items);
     }
 
-    private void store(RespCommandRequest request) {
+    private void store(RespCommandContext request) {
         query.parse(request, 3, null, false, true);
         CollectionCursor items = keys.read(request, 2, SORTED_SET);
         query.select(request, items);
@@ -65,13 +66,13 @@ final class RespSortedSetRangeCommands {
         }
     }
 
-    private void count(RespCommandRequest request, Unit unit) {
+    private void count(RespCommandContext request, Unit unit) {
         query.parseEnds(request, 2, unit);
         query.select(request, keys.read(request, 1, SORTED_SET));
         request.reply().integer(query.count());
     }
 
-    private void remove(RespCommandRequest request, Unit unit, KeyspaceEventType event) {
+    private void remove(RespCommandContext request, Unit unit, KeyspaceEventType event) {
         query.parseEnds(request, 2, unit);
         query.select(request, keys.open(request, 1, SORTED_SET));
         if (query.count() > 0) {

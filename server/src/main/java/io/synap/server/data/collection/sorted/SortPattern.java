@@ -12,7 +12,7 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.transport.resp.RespCommandContext;
 
 /**
  * A pattern of BY or GET in SORT. An element takes the place of its first star, which gives the name of a string, or of a hash if
@@ -33,7 +33,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
     }
 
     /** @param option BY or GET, which precedes the argument */
-    static SortPattern parse(RespCommandRequest request, int argument, String option) {
+    static SortPattern parse(RespCommandContext request, int argument, String option) {
         if (request.length(argument) > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);
         }
@@ -50,7 +50,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
     }
 
     /** Whether a hash tag before the star puts all names into the slot of the sorted key. */
-    private static boolean hasSlotOfKey(RespCommandRequest request, int argument, String text, int star) {
+    private static boolean hasSlotOfKey(RespCommandContext request, int argument, String text, int star) {
         int open = text.indexOf('{');
         int close = text.indexOf('}', open + 1);
         return open >= 0
@@ -68,7 +68,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
      */
     void lookUp(
             CollectionAccessor keys,
-            RespCommandRequest request,
+            RespCommandContext request,
             long element,
             int length,
             NativeByteString name,

@@ -9,11 +9,11 @@ import io.synap.protocol.operation.ValueType;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.LargeOperationBuilder;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
-import io.synap.server.data.collection.RespCommandRequest;
-import io.synap.server.data.collection.RespReplyWriter;
 import io.synap.server.data.collection.SlicedCollectionCommand;
 import io.synap.server.data.collection.StreamedReplyElements;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespReplyEncoder;
 import java.util.List;
 import java.util.function.LongToDoubleFunction;
 import java.util.function.ObjLongConsumer;
@@ -41,13 +41,13 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     }
 
     /** Prepares to read the {@link #sources}, also a second time. */
-    abstract void begin(RespCommandRequest request);
+    abstract void begin(RespCommandContext request);
 
     /** Adds some rows, and returns whether all are there. */
-    abstract boolean collect(RespCommandRequest request);
+    abstract boolean collect(RespCommandContext request);
 
     /** Does a step of what follows, and returns whether it was the last. */
-    abstract boolean sort(RespCommandRequest request);
+    abstract boolean sort(RespCommandContext request);
 
     @Override
     protected final void start(List<CollectionCursor> retained) {
@@ -59,7 +59,7 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     }
 
     @Override
-    protected boolean advance(RespCommandRequest request) {
+    protected boolean advance(RespCommandContext request) {
         if (!started) {
             started = true;
             begin(request);
@@ -75,20 +75,20 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     }
 
     /** The type of a key whose shard the shard transaction holds; an absent key counts as a sorted set. */
-    static ValueType typeOf(RespCommandRequest request, int key) {
+    static ValueType typeOf(RespCommandContext request, int key) {
         long entry = request.access().findLocked(request.key(key), request.length(key));
         return entry == 0 ? SORTED_SET : KeyValueEntry.type(entry);
     }
 
     /** Ends the reply with the first rows. */
-    void reply(RespCommandRequest request, int count, ObjLongConsumer<RespReplyWriter> format) {
+    void reply(RespCommandContext request, int count, ObjLongConsumer<RespReplyEncoder> format) {
         SortBuffer replied = rows;
         rows = new SortBuffer();
         StreamedReplyElements elements = new StreamedReplyElements() {
             private int written;
 
             @Override
-            public boolean writeNext(RespReplyWriter reply) {
+            public boolean writeNext(RespReplyEncoder reply) {
                 if (written == count) {
                     return false;
                 }
@@ -109,7 +109,7 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     }
 
     /** Replaces a key with the first rows, and replies with their number. */
-    void store(RespCommandRequest request, int key, KeyspaceEventType event, int count, LongToDoubleFunction score) {
+    void store(RespCommandContext request, int key, KeyspaceEventType event, int count, LongToDoubleFunction score) {
         try (LargeOperationBuilder out = replace(keys, request, key, SORTED_SET, count)) {
             for (int place = 0; place < count; place++) {
                 long row = rows.row(place);
@@ -123,19 +123,19 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
 
     /** Starts the operation that stores a result; its members and {@link #write} follow. */
     static LargeOperationBuilder replace(
-            CollectionAccessor keys, RespCommandRequest request, int key, ValueType type, long count) {
+            CollectionAccessor keys, RespCommandContext request, int key, ValueType type, long count) {
         checkStored(request, count);
         return new LargeOperationBuilder(
                 request, keys.writer().replace(type, request.key(key), request.length(key), 0, 0));
     }
 
-    static void write(RespCommandRequest request, LargeOperationBuilder out, KeyspaceEventType event, long count) {
+    static void write(RespCommandContext request, LargeOperationBuilder out, KeyspaceEventType event, long count) {
         var _ = CollectionAccessor.write(request, count == 0 ? KeyspaceEventType.DEL : event, out.end());
         request.reply().integer(count);
     }
 
     /** @throws SynapException LIMIT_REACHED if a result with so many members cannot be stored */
-    static void checkStored(RespCommandRequest request, long count) {
+    static void checkStored(RespCommandContext request, long count) {
         request.access().transactionLimit().check(count * MEMBER_BYTES, "the members that the command stores");
     }
 

@@ -6,7 +6,7 @@ import io.synap.protocol.resp.DoubleText;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.data.collection.ItemReplyFormat;
 import io.synap.server.data.collection.RangeReplyWriter;
-import io.synap.server.data.collection.RespCommandRequest;
+import io.synap.server.transport.resp.RespCommandContext;
 import org.jspecify.annotations.Nullable;
 
 /** The arguments of a command on a range of a sorted set, and the ranks that they select. Confined to its owner, which reuses it. */
@@ -37,7 +37,7 @@ final class SortedSetRangeQuery {
     private long count;
 
     /** Reads the two ends, from an argument on. */
-    void parseEnds(RespCommandRequest request, int at, Unit ends) {
+    void parseEnds(RespCommandContext request, int at, Unit ends) {
         begin(ends, false);
         readEnds(request, at);
     }
@@ -47,7 +47,7 @@ final class SortedSetRangeQuery {
      *
      * @param ends null if options choose the unit and the direction
      */
-    void parse(RespCommandRequest request, int at, @Nullable Unit ends, boolean backwards, boolean stores) {
+    void parse(RespCommandContext request, int at, @Nullable Unit ends, boolean backwards, boolean stores) {
         begin(ends == null ? Unit.RANK : ends, backwards);
         for (int i = at + 2; i < request.count(); i++) {
             if (!stores && request.is(i, "WITHSCORES")) {
@@ -81,7 +81,7 @@ final class SortedSetRangeQuery {
         limit = -1;
     }
 
-    private void readEnds(RespCommandRequest request, int at) {
+    private void readEnds(RespCommandContext request, int at) {
         boolean swapped = reversed && unit != Unit.RANK;
         lower = swapped ? at + 1 : at;
         upper = swapped ? at : at + 1;
@@ -102,7 +102,7 @@ final class SortedSetRangeQuery {
         }
     }
 
-    private static double score(RespCommandRequest request, int end) {
+    private static double score(RespCommandContext request, int end) {
         int skipped = mark(request, end) == '(' ? 1 : 0;
         double score = DoubleText.parseLeniently(request.address(end) + skipped, request.length(end) - skipped);
         if (Double.isNaN(score)) {
@@ -111,18 +111,18 @@ final class SortedSetRangeQuery {
         return score;
     }
 
-    private static void checkMember(RespCommandRequest request, int end) {
+    private static void checkMember(RespCommandContext request, int end) {
         if (mark(request, end) != '(' && mark(request, end) != '[' && !request.is(end, "-") && !request.is(end, "+")) {
             throw CollectionArgumentParser.error("min or max not valid string range item");
         }
     }
 
-    private static int mark(RespCommandRequest request, int end) {
+    private static int mark(RespCommandContext request, int end) {
         return request.length(end) == 0 ? 0 : RawMemory.getByte(request.address(end));
     }
 
     /** Finds the ranks, in logarithmic time. */
-    void select(RespCommandRequest request, CollectionCursor items) {
+    void select(RespCommandContext request, CollectionCursor items) {
         if (unit == Unit.RANK) {
             count = RangeReplyWriter.count(offset, limit, items.size());
             long skipped = RangeReplyWriter.first(offset, items.size());
@@ -136,7 +136,7 @@ final class SortedSetRangeQuery {
         first = reversed ? to - offset - count : from + offset;
     }
 
-    private long countUpTo(RespCommandRequest request, CollectionCursor items, int end, double score, boolean orEqual) {
+    private long countUpTo(RespCommandContext request, CollectionCursor items, int end, double score, boolean orEqual) {
         if (unit == Unit.SCORE) {
             return items.countBelow(score, orEqual);
         }
@@ -157,7 +157,7 @@ final class SortedSetRangeQuery {
     }
 
     /** Replies with the selected members. */
-    void reply(RespCommandRequest request, CollectionCursor items) {
+    void reply(RespCommandContext request, CollectionCursor items) {
         ItemReplyFormat format = RespSortedSetCommands.beginList(request.reply(), count, withScores);
         RangeReplyWriter.reply(request, items, reversed ? first + count - 1 : first, count, reversed, format);
     }

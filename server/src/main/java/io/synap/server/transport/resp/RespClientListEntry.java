@@ -1,0 +1,80 @@
+package io.synap.server.transport.resp;
+
+import io.synap.server.core.node.WatchedKeys;
+import io.synap.server.transport.resp.ClientTrackingState.Mode;
+import java.util.regex.Pattern;
+
+/** A connection for reports. Immutable. */
+public record RespClientListEntry(
+        long id, String address, String name, String lastCommand, long ageSeconds, long idleSeconds) {
+    /** Characters that would end a field or a line of the list. */
+    private static final Pattern SEPARATORS = Pattern.compile("[\\s\\p{Cntrl}]");
+
+    static RespClientListEntry of(RespClientState client, long nowMillis) {
+        return new RespClientListEntry(
+                client.id(),
+                client.address(),
+                client.name(),
+                client.lastCommand(),
+                (nowMillis - client.createdMillis()) / 1000,
+                Math.max(0, nowMillis - client.activeMillis()) / 1000);
+    }
+
+    /** The line of a connection in CLIENT LIST. */
+    static String describe(RespConnection connection, long now) {
+        RespClientState client = connection.client();
+        MultiExecTransaction transaction = client.transaction();
+        return "id=" + client.id()
+                + " addr=" + client.address()
+                + " laddr=" + client.localAddress()
+                + " fd=-1 name=" + client.name()
+                + " age=" + (now - client.createdMillis()) / 1000
+                + " idle=" + Math.max(0, now - client.activeMillis()) / 1000
+                + " flags=" + flags(connection)
+                + " db=" + client.database() + " sub=" + client.channels()
+                + " psub=" + client.patterns()
+                + " ssub=" + client.shardChannels()
+                + " multi=" + (transaction == null ? -1 : transaction.count())
+                + " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=" + client.queuedBytes()
+                + " rbs=0 rbp=0 obl=0 oll=0 omem=" + connection.buffers().bytes() + " tot-mem="
+                + connection.buffers().bytes()
+                + " events=r cmd=" + client.lastCommand()
+                + " user=" + SEPARATORS.matcher(client.user()).replaceAll("_") + " redir="
+                + redirect(client) + " resp="
+                + (client.isResp3() ? 3 : 2)
+                + " lib-name=" + client.libraryName()
+                + " lib-ver=" + client.libraryVersion()
+                + " tot-net-in=" + client.bytesIn()
+                + " tot-net-out=" + client.bytesOut();
+    }
+
+    /** Whether a command of this connection waits. Another thread may see an earlier state. */
+    static boolean isWaiting(RespConnection connection) {
+        return connection.stops().has(ConnectionBlockReasons.SUSPENDED | ConnectionBlockReasons.PAUSED);
+    }
+
+    private static String flags(RespConnection connection) {
+        RespClientState client = connection.client();
+        WatchedKeys watch = client.watch();
+        String flags = (client.isSubscriber() ? "P" : "")
+                + (client.transaction() != null ? "x" : "")
+                + (isWaiting(connection) ? "b" : "")
+                + trackingFlags(client)
+                + (watch != null && watch.isTouched() ? "d" : "");
+        return flags.isEmpty() ? "N" : flags;
+    }
+
+    /** -1 without tracking, 0 without a redirection. */
+    static long redirect(RespClientState client) {
+        ClientTrackingState tracking = client.tracking();
+        return tracking == null ? -1 : tracking.options().redirect();
+    }
+
+    private static String trackingFlags(RespClientState client) {
+        ClientTrackingState tracking = client.tracking();
+        return tracking == null
+                ? ""
+                : "t" + (tracking.isRedirectBroken() ? "R" : "")
+                        + (tracking.options().mode() == Mode.BCAST ? "B" : "");
+    }
+}

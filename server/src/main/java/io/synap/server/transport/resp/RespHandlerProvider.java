@@ -1,0 +1,15 @@
+package io.synap.server.transport.resp;
+
+import java.util.concurrent.CompletableFuture;
+
+/** Supplies the command handlers, so that the transport depends on no command family. Thread-safe. */
+public interface RespHandlerProvider {
+    /** Creates the handlers of all commands for one event loop, and adds them to {@link RespEventLoop#commands}. */
+    void register(RespEventLoop loop);
+
+    /** The number of scripts in the script cache. */
+    int cachedScripts();
+
+    /** Ends the long script; completes when its writes are in the log and its shards are free. */
+    CompletableFuture<Void> stopScripts();
+}
