@@ -15,7 +15,7 @@ import io.synap.server.core.metrics.StreamEventCounters;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
-import io.synap.server.transport.resp.RespCommandMetrics;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@ package io.synap.server.core.admin;
 
 import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.replica.ReplicationAdmin;
-import io.synap.server.data.completion.OperationRequester;
+import io.synap.server.core.security.OperationRequester;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.config.MetricsConfig;
 import io.synap.server.core.performance.HistogramSnapshot;
-import io.synap.server.data.completion.OperationRequester;
+import io.synap.server.core.security.OperationRequester;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.synap.server.data.collection;
 
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
 /** Writes the item at a cursor to a reply. */
 @FunctionalInterface

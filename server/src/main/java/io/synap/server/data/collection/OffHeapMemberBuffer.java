@@ -7,7 +7,8 @@ import io.synap.protocol.memory.NativeHeap;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.StreamedReplyElements;
 import java.security.SecureRandom;
 import java.util.concurrent.atomic.AtomicLong;
 

@@ -2,7 +2,8 @@ package io.synap.server.data.collection;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.StreamedReplyElements;
 
 /** Replies with many items of a collection. Stateless. */
 public final class RangeReplyWriter {

@@ -7,7 +7,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import org.jspecify.annotations.Nullable;
 
 /** HSCAN, SSCAN and ZSCAN. Confined to one event loop; an instance is one command. */

@@ -3,7 +3,8 @@ package io.synap.server.data.collection;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.StreamedReplyElements;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 

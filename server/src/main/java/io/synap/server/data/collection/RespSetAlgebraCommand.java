@@ -6,7 +6,7 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.data.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.Comparator;
 import java.util.List;
 

@@ -6,6 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.ResumableCommand;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,4 +1,7 @@
-/** The commands of collections, bitmaps, HyperLogLogs and geo, with the arguments and replies that they have in Redis. */
+/**
+ * The RESP handlers of hashes, sets and lists, and what the handlers of all collections share. Start with
+ * {@code RespCollectionCommands} and {@code CollectionAccessor}.
+ */
 @NullMarked
 package io.synap.server.data.collection;
 

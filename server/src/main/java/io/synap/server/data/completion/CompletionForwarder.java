@@ -8,6 +8,7 @@ import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
 import io.synap.server.cluster.sharding.GroupRpcClient;
 import io.synap.server.cluster.sharding.GroupRpcCodec;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.security.OperationRequester;
 import io.vertx.core.json.JsonObject;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -6,6 +6,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.GroupRpcClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamLimits;

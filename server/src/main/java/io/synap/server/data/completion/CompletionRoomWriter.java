@@ -10,6 +10,7 @@ import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.InternalEventWriter;

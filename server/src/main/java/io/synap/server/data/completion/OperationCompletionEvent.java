@@ -1,5 +1,6 @@
 package io.synap.server.data.completion;
 
+import io.synap.server.core.security.OperationRequester;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -12,6 +12,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.NameFormatter;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

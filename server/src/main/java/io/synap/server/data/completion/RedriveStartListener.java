@@ -1,6 +1,7 @@
 package io.synap.server.data.completion;
 
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.security.OperationRequester;
 
 /** Receives the redrives that clients start. Implementations are thread-safe. */
 public interface RedriveStartListener {

@@ -1,4 +1,4 @@
-/** Converts keys of all types, and rooms, to the payloads of Redis' DUMP and back. */
+/** DUMP and RESTORE: converts keys of all types, and rooms, to the payloads of Redis and back. */
 @NullMarked
 package io.synap.server.data.dump;
 

@@ -1,6 +1,6 @@
 /**
- * The present members of rooms, which are kept only in memory. Reading order: {@code PresenceService},
- * {@code PresenceChange}, {@code PresenceChangeListener}.
+ * The present members of rooms, which are kept only in memory, with their commands and events. Reading order:
+ * {@code PresenceService}, {@code PresenceChange}, {@code PresenceFanOut}, {@code PresenceSubscription}.
  */
 @NullMarked
 package io.synap.server.data.presence;

@@ -1,8 +1,8 @@
 /**
- * Publish and subscribe for all transports. Messages are not stored.
- *
- * <p>Reading order: {@code ChannelPattern}; {@code SubscriptionIndex}, which finds subscriptions; {@code ChannelRoute},
- * the receivers of one channel; {@code PubSubDispatcher}, delivery on one event loop; {@code PubSubService}, the node.
+ * Publish and subscribe. Messages are not stored. Reading order: {@code ChannelPattern}; {@code SubscriptionIndex},
+ * which finds subscriptions; {@code ChannelRoute}, the receivers of one channel; {@code PubSubDispatcher}, delivery on
+ * one event loop; {@code PubSubService}, the node. {@code PubSubHandlers} and {@code ChannelSubscription} serve JSON
+ * clients; {@code RespPubSubCommands} and {@code RespPubSubSubscriber} serve RESP clients.
  */
 @NullMarked
 package io.synap.server.data.pubsub;

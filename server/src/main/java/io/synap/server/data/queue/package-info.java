@@ -1,4 +1,7 @@
-/** The commands on queues for all transports. */
+/**
+ * Queues: publishing, leases, acknowledgements, dead letters and subscriptions. {@code QueueService} executes the
+ * operations for the JSON handlers and for the RESP handlers, which {@code RespQueueFamily} lists.
+ */
 @NullMarked
 package io.synap.server.data.queue;
 

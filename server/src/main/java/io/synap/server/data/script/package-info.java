@@ -1,4 +1,8 @@
-/** Lua scripts and functions: the interpreter, its sandbox and its limits. Commands are executed by a {@link io.synap.server.data.script.ScriptCommandHost}. */
+/**
+ * Lua scripts and functions: their RESP handlers, the interpreter, its sandbox and its limits. Reading order:
+ * {@code RespScriptCommands}, {@code ScriptRunner}, {@code LuaInterpreter}, and {@code ScriptCommandExecutor}, which
+ * executes the commands that a script calls.
+ */
 @NullMarked
 package io.synap.server.data.script;
 

@@ -1,4 +1,8 @@
-/** The commands on event-stream rooms in typed form, as every transport uses them. */
+/**
+ * The operations on streams (rooms) and their shared consumer groups: {@code StreamService} and
+ * {@code SharedGroupService}. The handlers are in the subpackages, because the audit log and the RESP fast path use
+ * this package too.
+ */
 @NullMarked
 package io.synap.server.data.stream;
 

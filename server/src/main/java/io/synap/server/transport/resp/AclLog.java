@@ -4,13 +4,14 @@ import io.synap.analysis.parse.CharScanner;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.MissingGrantException;
 import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
 /** The latest refusals of commands and logins on connections of the Redis protocol, for ACL LOG. Thread-safe. */
-final class AclLog {
+public final class AclLog {
     private static final int ENTRIES_MAX = 128;
     private static final int TEXT_CHARS_MAX = 1024;
 
@@ -36,7 +37,7 @@ final class AclLog {
         add(connection, new Refusal(reason, context, object, CharScanner.cut(client.user(), TEXT_CHARS_MAX)));
     }
 
-    void loginFailed(RespConnection connection, String user) {
+    public void loginFailed(RespConnection connection, String user) {
         add(connection, new Refusal("auth", "toplevel", "AUTH", CharScanner.cut(user, TEXT_CHARS_MAX)));
     }
 
@@ -60,7 +61,7 @@ final class AclLog {
         }
     }
 
-    synchronized void clear() {
+    public synchronized void clear() {
         oldestFirst.clear();
     }
 
@@ -69,7 +70,7 @@ final class AclLog {
     }
 
     /** Replies with the latest entries, newest first. */
-    void write(RespReplyEncoder reply, long countMax, long nowMillis) {
+    public void write(RespReplyEncoder reply, long countMax, long nowMillis) {
         List<Entry> entries = latest(countMax);
         reply.array(entries.size());
         for (Entry entry : entries) {

@@ -8,6 +8,8 @@ import io.synap.server.core.command.CommandFamily;
 import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -19,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Executes the commands of MULTI and scripts, within a shard transaction that the caller has started. Confined to one
  * event loop.
  */
-final class AtomicCommandExecutor {
+public final class AtomicCommandExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(AtomicCommandExecutor.class);
 
     /** Commands without keys that use no shard. */
@@ -74,7 +76,7 @@ final class AtomicCommandExecutor {
      *
      * @param resp3 the version of the protocol for this reply
      */
-    long capture(RespCaller caller, RespCommandEntry command, RespArguments arguments, boolean resp3) {
+    public long capture(RespCaller caller, RespCommandEntry command, RespArguments arguments, boolean resp3) {
         boolean before = reply.isResp3();
         reply.setProtocol(resp3);
         reply.enter();
@@ -100,16 +102,16 @@ final class AtomicCommandExecutor {
     }
 
     /** Whether the reply of the command is for a script. */
-    boolean isCapturing() {
+    public boolean isCapturing() {
         return isCapturing;
     }
 
     /** Frees the last captured reply. */
-    void endScript() {
+    public void endScript() {
         captured.shrinkTo(KEPT_BYTES_MAX);
     }
 
-    int capturedLength() {
+    public int capturedLength() {
         return capturedLength;
     }
 

@@ -4,6 +4,8 @@ import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;

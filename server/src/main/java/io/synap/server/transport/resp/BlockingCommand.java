@@ -8,6 +8,7 @@ import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.topology.ShardNotServedException;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * A command that waits for queues, rooms or keys until it can be answered, its timeout expires, or its client disconnects.
  * Confined to the connection's event loop.
  */
-final class BlockingCommand {
+public final class BlockingCommand {
     /** The space that the log must have before an attempt, since most attempts write. */
     private static final int ATTEMPT_BYTES = 1024 * 1024;
 
     /** An attempt to answer the command. */
-    interface Attempt {
+    public interface Attempt {
         /**
          * Writes the reply and returns true, or writes nothing and returns false. It must not keep the call, because
          * its arguments are not valid when the attempt runs again.
@@ -63,7 +64,7 @@ final class BlockingCommand {
      *
      * @param timeoutMillis 0 for no timeout
      */
-    static void await(
+    public static void await(
             RespCommandContext call, DataTypeStore.Kind kind, List<byte[]> names, long timeoutMillis, Attempt attempt) {
         if (attempt.answer(call.reply(), false)) {
             return;

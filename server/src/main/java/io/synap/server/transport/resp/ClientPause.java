@@ -7,7 +7,7 @@ package io.synap.server.transport.resp;
  *
  * @param untilMillis in the node's time
  */
-record ClientPause(long untilMillis, boolean all) {
+public record ClientPause(long untilMillis, boolean all) {
     private static final String EXEMPT = "client";
 
     boolean isOver(long nowMillis) {

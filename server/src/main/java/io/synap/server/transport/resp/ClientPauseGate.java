@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Holds the connections of one event loop during a CLIENT PAUSE. Confined to that event loop. The pause is read once
  * for each batch, and again if a command of the batch changes it.
  */
-final class ClientPauseGate {
+public final class ClientPauseGate {
     private final RespSharedState shared;
     private final ShardAccessor access;
     private final EventExecutor eventLoop;
@@ -30,7 +30,7 @@ final class ClientPauseGate {
     }
 
     /** Reads the current pause, at the start of a batch and after a change. */
-    void refresh() {
+    public void refresh() {
         present = shared.pauseAt(access.now());
     }
 

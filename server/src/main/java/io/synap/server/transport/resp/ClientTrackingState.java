@@ -8,14 +8,15 @@ import io.synap.server.core.node.KeyChangeNotifier;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The state of CLIENT TRACKING ON. Confined to the event loop of its connection, except the methods of a cache. */
-final class ClientTrackingState implements KeyChangeNotifier.Cache {
+public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     /** Which keys a client hears of. */
-    enum Mode {
+    public enum Mode {
         /** Those that it has read. */
         READ,
         /** Those that it has read after CLIENT CACHING YES. */
@@ -31,7 +32,7 @@ final class ClientTrackingState implements KeyChangeNotifier.Cache {
      *
      * @param redirect the id of the connection that gets the messages; 0 for the own one
      */
-    record Options(Mode mode, List<byte[]> prefixes, boolean noLoop, long redirect) {}
+    public record Options(Mode mode, List<byte[]> prefixes, boolean noLoop, long redirect) {}
 
     private final KeyChangeNotifier changes;
     private final RespConnectionRegistry clients;
@@ -43,19 +44,19 @@ final class ClientTrackingState implements KeyChangeNotifier.Cache {
     /** The number of commands for which CLIENT CACHING holds, itself included. */
     private int cachingCommands;
 
-    ClientTrackingState(RespConnection connection, Options options) {
+    public ClientTrackingState(RespConnection connection, Options options) {
         this.changes = connection.loop().node().keyChanges();
         this.clients = connection.loop().shared().clients();
         this.connection = connection;
         this.options = options;
     }
 
-    Options options() {
+    public Options options() {
         return options;
     }
 
     /** Starts, or continues with other options. */
-    void start(Options next) {
+    public void start(Options next) {
         options = next;
         redirectBroken = false;
         changes.add(this, next.mode == Mode.BCAST);
@@ -66,17 +67,17 @@ final class ClientTrackingState implements KeyChangeNotifier.Cache {
         changes.remove(this);
     }
 
-    boolean isRedirectBroken() {
+    public boolean isRedirectBroken() {
         return redirectBroken;
     }
 
     /** CLIENT CACHING: reverses the default of OPTIN or OPTOUT for the next command or transaction. */
-    void caching() {
+    public void caching() {
         cachingCommands = 2;
     }
 
     /** Whether CLIENT CACHING holds for the present command. */
-    boolean isCaching() {
+    public boolean isCaching() {
         return cachingCommands > 0;
     }
 
@@ -134,7 +135,7 @@ final class ClientTrackingState implements KeyChangeNotifier.Cache {
                 || rights.allow(PermissionDomain.STREAM, Permission.READ, name);
     }
 
-    static boolean startsWith(byte[] name, byte[] prefix) {
+    public static boolean startsWith(byte[] name, byte[] prefix) {
         return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
     }
 

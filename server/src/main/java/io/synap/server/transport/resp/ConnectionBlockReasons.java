@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The reasons why a connection executes no further request. Confined to its event loop, except where noted. */
-final class ConnectionBlockReasons {
+public final class ConnectionBlockReasons {
     /** The connection closes when its replies are sent. */
     static final int CLOSING = 1;
     /** The last command is not answered yet. */
@@ -30,7 +30,7 @@ final class ConnectionBlockReasons {
     static final int AWAITING_SHARD = 1 << 7;
 
     /** The suspended command is a login. */
-    static final int LOGGING_IN = 1 << 8;
+    public static final int LOGGING_IN = 1 << 8;
     /** Blocked clients take elements of a key that the next command uses. */
     static final int AWAITING_WAITERS = 1 << 9;
 
@@ -57,7 +57,7 @@ final class ConnectionBlockReasons {
         return (reasons & any) != 0;
     }
 
-    void add(int reason) {
+    public void add(int reason) {
         reasons |= reason;
     }
 
@@ -162,7 +162,7 @@ final class ConnectionBlockReasons {
     }
 
     @Nullable
-    SuspendedCommand suspension() {
+    public SuspendedCommand suspension() {
         return suspension;
     }
 
@@ -182,7 +182,7 @@ final class ConnectionBlockReasons {
     }
 
     /** Ends the current command if CLIENT UNBLOCK can; returns whether it could. Thread-safe. */
-    boolean unblock(boolean withError) {
+    public boolean unblock(boolean withError) {
         SuspendedCommand waiting = suspension;
         return waiting != null && waiting.unblock(withError);
     }

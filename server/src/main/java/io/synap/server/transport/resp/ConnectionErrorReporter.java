@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp;
 
+import io.synap.server.transport.resp.limit.BufferLimitException;
 import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

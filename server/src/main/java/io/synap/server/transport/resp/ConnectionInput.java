@@ -2,6 +2,8 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.synap.protocol.resp.RespParser;
+import io.synap.server.transport.resp.codec.DirectBufferAddresses;
+import io.synap.server.transport.resp.codec.RequestBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,17 +4,18 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.transport.resp.key.RespKeyArguments;
 
 /**
  * Redis Cluster's rule that the keys of a command, a transaction or a script have one slot. It applies to clients that
  * {@link RespClientState#isClusterAware}; for others the keys only have to be in one group. Stateless.
  */
-final class CrossSlotCheck {
+public final class CrossSlotCheck {
     /** In place of a slot, for no keys. */
-    static final int NONE = -1;
+    public static final int NONE = -1;
 
     /** In place of a slot, for keys in more than one. */
-    static final int SEVERAL = -2;
+    public static final int SEVERAL = -2;
 
     private CrossSlotCheck() {}
 
@@ -48,7 +49,7 @@ final class CrossSlotCheck {
     }
 
     /** The slot of the keys of a command. */
-    static int of(RespCommandEntry command, RespArguments arguments) {
+    public static int of(RespCommandEntry command, RespArguments arguments) {
         return (int) RespKeyArguments.foldKeys(
                 command.spec().keys(),
                 arguments,
@@ -58,7 +59,7 @@ final class CrossSlotCheck {
     }
 
     /** The slot of two sets of keys together. */
-    static int both(int one, int other) {
+    public static int both(int one, int other) {
         if (one == NONE || one == other) {
             return other;
         }

@@ -18,6 +18,11 @@ import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
+import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.RespCommandCounters;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import org.jspecify.annotations.Nullable;
 
 /**

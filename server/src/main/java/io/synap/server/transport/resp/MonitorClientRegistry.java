@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.security.Permission;
+import io.synap.server.transport.resp.limit.BufferLimitException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -12,7 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** MONITOR: the connections that receive a line for each command. Thread-safe. */
-final class MonitorClientRegistry {
+public final class MonitorClientRegistry {
     /** A longer line ends with three dots. */
     private static final int LINE_CHARS_MAX = 64 * 1024;
 
@@ -30,7 +31,7 @@ final class MonitorClientRegistry {
     }
 
     /** The handler of MONITOR. It shows all names and values, so the client must be allowed to read everything. */
-    void begin(RespCommandContext call) {
+    public void begin(RespCommandContext call) {
         RespConnection connection = call.connection();
         if (call.isAtomic()) {
             throw RespCommandContext.error("MONITOR isn't allowed for DENY BLOCKING client");

@@ -10,13 +10,18 @@ import io.synap.server.core.command.CommandFlag;
 import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
+import io.synap.server.transport.resp.codec.DirectBufferAddresses;
+import io.synap.server.transport.resp.codec.MallocBuffer;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.key.RespKeyArguments;
+import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The commands that MULTI queues and EXEC executes. Confined to one event loop; {@link #release} must be called. */
-final class MultiExecTransaction {
+public final class MultiExecTransaction {
     /** They wait for other threads, which would need the shards of the transaction. */
     private static final Set<String> REFUSED = Set.of("SAVE", "SHUTDOWN", "REPLICAOF", "SLAVEOF");
 
@@ -75,7 +80,7 @@ final class MultiExecTransaction {
         release();
     }
 
-    boolean hasFailed() {
+    public boolean hasFailed() {
         return failed;
     }
 
@@ -147,7 +152,7 @@ final class MultiExecTransaction {
      *
      * @throws SynapException if nothing was executed
      */
-    void execute(RespCommandContext call, @Nullable WatchedKeys watch) {
+    public void execute(RespCommandContext call, @Nullable WatchedKeys watch) {
         ShardAccessor access = call.access();
         long named = shards | (watch == null ? 0 : watch.shards());
         access.ensureServed(named, firstSlot < 0 && watch != null ? watch.slot() : firstSlot);

@@ -3,7 +3,7 @@ package io.synap.server.transport.resp;
 import org.jspecify.annotations.Nullable;
 
 /** The client of a {@link RespCommandContext}: a connection of the Redis protocol, or a request of another transport. Confined to its event loop. */
-interface RespCaller {
+public interface RespCaller {
     RespClientState client();
 
     RespEventLoop loop();

@@ -21,7 +21,7 @@ public record RespClientListEntry(
     }
 
     /** The line of a connection in CLIENT LIST. */
-    static String describe(RespConnection connection, long now) {
+    public static String describe(RespConnection connection, long now) {
         RespClientState client = connection.client();
         MultiExecTransaction transaction = client.transaction();
         return "id=" + client.id()
@@ -49,7 +49,7 @@ public record RespClientListEntry(
     }
 
     /** Whether a command of this connection waits. Another thread may see an earlier state. */
-    static boolean isWaiting(RespConnection connection) {
+    public static boolean isWaiting(RespConnection connection) {
         return connection.stops().has(ConnectionBlockReasons.SUSPENDED | ConnectionBlockReasons.PAUSED);
     }
 
@@ -65,7 +65,7 @@ public record RespClientListEntry(
     }
 
     /** -1 without tracking, 0 without a redirection. */
-    static long redirect(RespClientState client) {
+    public static long redirect(RespClientState client) {
         ClientTrackingState tracking = client.tracking();
         return tracking == null ? -1 : tracking.options().redirect();
     }

@@ -5,11 +5,12 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The state of a RESP client. Written by its connection's event loop; other threads may see earlier values. */
-final class RespClientState implements AccessControl.Client {
+public final class RespClientState implements AccessControl.Client {
     private final long id;
     private String address;
     private final String localAddress;
@@ -43,7 +44,7 @@ final class RespClientState implements AccessControl.Client {
     private volatile @Nullable TrackingInvalidationQueue invalidations;
 
     /** Whether replies are sent. */
-    enum ReplyMode {
+    public enum ReplyMode {
         ON,
         OFF,
         /** The next command gets no reply. */
@@ -79,7 +80,7 @@ final class RespClientState implements AccessControl.Client {
         return lastWrite;
     }
 
-    void wrote(long position) {
+    public void wrote(long position) {
         lastWrite = position;
     }
 
@@ -98,15 +99,15 @@ final class RespClientState implements AccessControl.Client {
         return who;
     }
 
-    long id() {
+    public long id() {
         return id;
     }
 
-    String address() {
+    public String address() {
         return address;
     }
 
-    String localAddress() {
+    public String localAddress() {
         return localAddress;
     }
 
@@ -148,11 +149,11 @@ final class RespClientState implements AccessControl.Client {
         return lastCommand;
     }
 
-    String name() {
+    public String name() {
         return name;
     }
 
-    void name(String given) {
+    public void name(String given) {
         name = given;
     }
 
@@ -160,7 +161,7 @@ final class RespClientState implements AccessControl.Client {
         return libraryName;
     }
 
-    void libraryName(String given) {
+    public void libraryName(String given) {
         libraryName = given;
     }
 
@@ -168,48 +169,48 @@ final class RespClientState implements AccessControl.Client {
         return libraryVersion;
     }
 
-    void libraryVersion(String given) {
+    public void libraryVersion(String given) {
         libraryVersion = given;
     }
 
     /** The name of its user as Redis has it, where clients without a name of their own are the user default. */
-    String user() {
+    public String user() {
         String user = identity().user();
         return user.isEmpty() ? "default" : user;
     }
 
-    int database() {
+    public int database() {
         return database;
     }
 
     /** Lets an accessor work for this client: in its database, and with the rooms that are keys for it. */
-    void use(ShardAccessor access) {
+    public void use(ShardAccessor access) {
         access.select(database);
         access.rooms().setRights(identity().rights());
     }
 
-    void select(int number) {
+    public void select(int number) {
         database = number;
     }
 
-    boolean isResp3() {
+    public boolean isResp3() {
         return resp3;
     }
 
-    void resp3(boolean speaks) {
+    public void resp3(boolean speaks) {
         resp3 = speaks;
     }
 
-    ReplyMode replyMode() {
+    public ReplyMode replyMode() {
         return replyMode;
     }
 
-    void replyMode(ReplyMode mode) {
+    public void replyMode(ReplyMode mode) {
         replyMode = mode;
     }
 
     /** Sets the numbers of subscriptions. */
-    void subscribed(int toChannels, int toPatterns, int toShardChannels) {
+    public void subscribed(int toChannels, int toPatterns, int toShardChannels) {
         channels = toChannels;
         patterns = toPatterns;
         shardChannels = toShardChannels;
@@ -227,7 +228,7 @@ final class RespClientState implements AccessControl.Client {
         return shardChannels;
     }
 
-    boolean isSubscriber() {
+    public boolean isSubscriber() {
         return (channels | patterns | shardChannels) != 0;
     }
 
@@ -236,12 +237,12 @@ final class RespClientState implements AccessControl.Client {
         return login;
     }
 
-    void login(String user, String password) {
+    public void login(String user, String password) {
         login = List.of(user, password);
     }
 
     /** A member of a cluster forwards the connection of a client with this address. */
-    void forwarded(String ofClient) {
+    public void forwarded(String ofClient) {
         forwarded = true;
         address = ofClient;
         who.host(host(ofClient));
@@ -252,7 +253,7 @@ final class RespClientState implements AccessControl.Client {
         return isClusterAware;
     }
 
-    void learnsSlots() {
+    public void learnsSlots() {
         isClusterAware = true;
     }
 
@@ -261,12 +262,12 @@ final class RespClientState implements AccessControl.Client {
         return allowsStaleReads;
     }
 
-    void allowsStaleReads(boolean accepts) {
+    public void allowsStaleReads(boolean accepts) {
         allowsStaleReads = accepts;
     }
 
     /** Whether only a few commands are allowed, because the client has subscriptions and uses RESP2. */
-    boolean isSubscriberMode() {
+    public boolean isSubscriberMode() {
         return !resp3 && isSubscriber();
     }
 
@@ -289,7 +290,7 @@ final class RespClientState implements AccessControl.Client {
     }
 
     /** Restores the state of a new connection. */
-    void reset() {
+    public void reset() {
         endTransaction();
         endTracking();
         name = "";
@@ -300,7 +301,7 @@ final class RespClientState implements AccessControl.Client {
         allowsStaleReads = false;
     }
 
-    boolean isForwarded() {
+    public boolean isForwarded() {
         return forwarded;
     }
 
@@ -311,11 +312,11 @@ final class RespClientState implements AccessControl.Client {
 
     /** The commands since MULTI; null without one. */
     @Nullable
-    MultiExecTransaction transaction() {
+    public MultiExecTransaction transaction() {
         return transaction;
     }
 
-    void transaction(MultiExecTransaction started) {
+    public void transaction(MultiExecTransaction started) {
         transaction = started;
     }
 
@@ -325,7 +326,7 @@ final class RespClientState implements AccessControl.Client {
     }
 
     /** Also ends the watch. */
-    void endTransaction() {
+    public void endTransaction() {
         if (transaction != null) {
             transaction.release();
             transaction = null;
@@ -334,15 +335,15 @@ final class RespClientState implements AccessControl.Client {
     }
 
     @Nullable
-    WatchedKeys watch() {
+    public WatchedKeys watch() {
         return watch;
     }
 
-    void watch(WatchedKeys started) {
+    public void watch(WatchedKeys started) {
         watch = started;
     }
 
-    void unwatch() {
+    public void unwatch() {
         if (watch != null) {
             watch.close();
             watch = null;
@@ -350,15 +351,15 @@ final class RespClientState implements AccessControl.Client {
     }
 
     @Nullable
-    ClientTrackingState tracking() {
+    public ClientTrackingState tracking() {
         return tracking;
     }
 
-    void tracking(ClientTrackingState started) {
+    public void tracking(ClientTrackingState started) {
         tracking = started;
     }
 
-    void endTracking() {
+    public void endTracking() {
         if (tracking != null) {
             tracking.end();
             tracking = null;

@@ -14,9 +14,11 @@ import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
-import io.synap.server.data.collection.ResumableCommand;
-import io.synap.server.data.collection.StreamedReplyElements;
 import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.transport.resp.codec.ReplyPart;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.StreamedReplyElements;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
@@ -110,7 +112,7 @@ public final class RespCommandContext {
         }
     }
 
-    RespEventLoop loop() {
+    public RespEventLoop loop() {
         return loop;
     }
 
@@ -122,7 +124,7 @@ public final class RespCommandContext {
         return access;
     }
 
-    RespCaller caller() {
+    public RespCaller caller() {
         return Objects.requireNonNull(caller);
     }
 
@@ -136,19 +138,19 @@ public final class RespCommandContext {
         return caller().client().isClusterAware() || !access().groups().servesAll();
     }
 
-    boolean hasConnection() {
+    public boolean hasConnection() {
         return caller instanceof RespConnection;
     }
 
     /** @throws SynapException NOT_SUPPORTED if the client uses another transport */
-    RespConnection connection() {
+    public RespConnection connection() {
         if (caller instanceof RespConnection connection) {
             return connection;
         }
         throw new SynapException(ErrorCode.NOT_SUPPORTED, "'" + name + "' needs a connection of the Redis protocol");
     }
 
-    RespArguments arguments() {
+    public RespArguments arguments() {
         return arguments;
     }
 
@@ -181,7 +183,7 @@ public final class RespCommandContext {
     }
 
     /** An argument that is the name of a key, queue or room. */
-    NativeRange nameAt(int index) {
+    public NativeRange nameAt(int index) {
         var _ = key(index);
         return argument(index);
     }
@@ -191,7 +193,7 @@ public final class RespCommandContext {
         return arguments.is(index, upper);
     }
 
-    boolean beginsWithDigit(int index) {
+    public boolean beginsWithDigit(int index) {
         int first = length(index) == 0 ? 0 : RawMemory.getByte(address(index));
         return first >= '0' && first <= '9';
     }
@@ -202,17 +204,17 @@ public final class RespCommandContext {
     }
 
     /** An argument that other transports have as text too. */
-    String utf8(int index) {
+    public String utf8(int index) {
         return new String(arguments.bytes(index), StandardCharsets.UTF_8);
     }
 
     /** Sets which argument has the name that the metrics count the command by. */
-    void about(int index) {
+    public void about(int index) {
         named = index;
     }
 
     /** The names that the client may use in the command. */
-    ResourceAccessFilter allowed() {
+    public ResourceAccessFilter allowed() {
         return allowed;
     }
 
@@ -221,7 +223,7 @@ public final class RespCommandContext {
      *
      * @throws SynapException NO_PERMISSION
      */
-    void require(PermissionDomain domain, Permission permission, int index) {
+    public void require(PermissionDomain domain, Permission permission, int index) {
         allowed.rights().require(domain, permission, argument(index));
     }
 
@@ -263,7 +265,7 @@ public final class RespCommandContext {
     }
 
     /** A 32-bit integer. Throws an error if the argument is not one. */
-    int smallInteger(int index) {
+    public int smallInteger(int index) {
         long value = integer(index);
         if (value != (int) value) {
             throw error("value is out of range, value must between -2147483648 and 2147483647");
@@ -272,7 +274,7 @@ public final class RespCommandContext {
     }
 
     /** A timeout in milliseconds; 0 means none. Throws an error if the argument is not one. */
-    long timeoutMillis(int index) {
+    public long timeoutMillis(int index) {
         long timeout = integerOr(index, Long.MIN_VALUE);
         if (timeout == Long.MIN_VALUE) {
             throw error("timeout is not an integer or out of range");
@@ -289,7 +291,7 @@ public final class RespCommandContext {
     }
 
     /** The progress of a command that is executed in slices. */
-    SlicedCommandProgress progress() {
+    public SlicedCommandProgress progress() {
         SlicedCommandProgress known = progress;
         if (known == null) {
             known = new SlicedCommandProgress();
@@ -406,7 +408,7 @@ public final class RespCommandContext {
     }
 
     /** Whether the command has to be called again. */
-    boolean isPostponed() {
+    public boolean isPostponed() {
         return postponed;
     }
 
@@ -443,11 +445,11 @@ public final class RespCommandContext {
         return true;
     }
 
-    static SynapException error(String message) {
+    public static SynapException error(String message) {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 
-    static SynapException syntax() {
+    public static SynapException syntax() {
         return new SynapException(ErrorCode.SYNTAX);
     }
 

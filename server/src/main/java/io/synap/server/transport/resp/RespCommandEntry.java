@@ -36,7 +36,7 @@ public record RespCommandEntry(
      * Whether the number of arguments is valid, including the name. SPUBLISH of the original Synap protocol has one
      * more argument than that of Redis.
      */
-    boolean accepts(int arguments) {
+    public boolean accepts(int arguments) {
         return spec.accepts(arguments) || (arguments == 4 && lowerName.equals("spublish"));
     }
 
@@ -49,7 +49,7 @@ public record RespCommandEntry(
     }
 
     /** Whether it publishes a message. Redis also sends these commands to replicas, as it does writes. */
-    boolean publishes() {
+    public boolean publishes() {
         return lowerName.equals("publish") || lowerName.equals("spublish");
     }
 
@@ -86,11 +86,11 @@ public record RespCommandEntry(
     }
 
     /** The space that the log must have before a command that writes. */
-    static long logBytes(RespArguments arguments) {
+    public static long logBytes(RespArguments arguments) {
         return arguments.bytesFrom(1) + (long) OPERATION_OVERHEAD_BYTES * arguments.count();
     }
 
-    static SynapException notAllowedInTransaction() {
+    public static SynapException notAllowedInTransaction() {
         return RespCommandContext.error("Command not allowed inside a transaction");
     }
 }

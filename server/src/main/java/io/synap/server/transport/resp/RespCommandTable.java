@@ -6,6 +6,7 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.CommandFlag;
 import io.synap.server.core.command.CommandSpec;
+import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
 import java.util.Locale;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +61,7 @@ public final class RespCommandTable {
     }
 
     @Nullable
-    RespCommandEntry find(RespArguments arguments) {
+    public RespCommandEntry find(RespArguments arguments) {
         return find(arguments.address(0), arguments.length(0));
     }
 
@@ -82,7 +83,7 @@ public final class RespCommandTable {
     }
 
     /** An argument as C prints it: up to a maximum length and its first zero byte. */
-    static String cText(RespArguments arguments, int index, int lengthMax) {
+    public static String cText(RespArguments arguments, int index, int lengthMax) {
         String text = arguments.latin1(index, lengthMax);
         int zero = text.indexOf('\0');
         return zero < 0 ? text : text.substring(0, zero);

@@ -8,13 +8,17 @@ import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.transport.resp.codec.RequestBuffer;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.BufferLimitException;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The connection of one client: input that is not executed, output that is not sent, and whether to read more. Confined to
  * its event loop, except where noted. An idle connection holds no buffer.
  */
-final class RespConnection extends HalfCloseHandler implements RespCaller {
+public final class RespConnection extends HalfCloseHandler implements RespCaller {
     private final RespEventLoop loop;
     private final ChannelHandlerContext context;
     private final RespClientState client;
@@ -62,7 +66,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
         return input;
     }
 
-    ConnectionBlockReasons stops() {
+    public ConnectionBlockReasons stops() {
         return stops;
     }
 
@@ -329,7 +333,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     }
 
     /** The subscriptions of this connection. */
-    RespPushBuffer subscriptions() {
+    public RespPushBuffer subscriptions() {
         RespPushBuffer own = subscriptions;
         if (own == null) {
             own = loop.pushBuffers().create(this);
@@ -339,7 +343,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     }
 
     /** Appends received messages to a reply. */
-    void appendMessages(RespReplyEncoder reply) {
+    public void appendMessages(RespReplyEncoder reply) {
         if (subscriptions != null) {
             subscriptions.writeTo(reply);
         }
@@ -423,7 +427,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     // The end
 
     /** Executes nothing more, and closes the connection once all replies are sent. */
-    void closeWhenSent() {
+    public void closeWhenSent() {
         stops.add(ConnectionBlockReasons.CLOSING);
         if (output.held() == null && !inBatch) {
             output.closeWhenSent(stops.has(ConnectionBlockReasons.REFUSED));
@@ -447,7 +451,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     }
 
     /** As {@link #abort}, from any thread. */
-    void abortFromAnywhere() {
+    public void abortFromAnywhere() {
         context.executor().execute(this::abort);
     }
 

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The connections of all event loops, by ID. Thread-safe. */
-final class RespConnectionRegistry {
+public final class RespConnectionRegistry {
     private final ConcurrentHashMap<Long, RespConnection> all = new ConcurrentHashMap<>();
     private final DataNode node;
     private final ClientRegistry registry;
@@ -58,15 +58,15 @@ final class RespConnectionRegistry {
     }
 
     @Nullable
-    RespConnection byId(long id) {
+    public RespConnection byId(long id) {
         return all.get(id);
     }
 
-    Collection<RespConnection> all() {
+    public Collection<RespConnection> all() {
         return all.values();
     }
 
-    int open() {
+    public int open() {
         return open.get();
     }
 

@@ -16,6 +16,13 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
+import io.synap.server.transport.resp.codec.ReplySizeLimit;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
+import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.RespCommandCounters;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
+import io.synap.server.transport.resp.stats.TracedBatch;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -108,27 +115,27 @@ public final class RespEventLoop {
         return connections.isStopped();
     }
 
-    RespSharedState shared() {
+    public RespSharedState shared() {
         return shared;
     }
 
-    RespSettings settings() {
+    public RespSettings settings() {
         return settings;
     }
 
-    EventExecutor eventLoop() {
+    public EventExecutor eventLoop() {
         return eventLoop;
     }
 
-    ShardAccessor access() {
+    public ShardAccessor access() {
         return access;
     }
 
-    AtomicCommandExecutor atomic() {
+    public AtomicCommandExecutor atomic() {
         return atomic;
     }
 
-    RespCommandContext call() {
+    public RespCommandContext call() {
         return call;
     }
 
@@ -145,7 +152,7 @@ public final class RespEventLoop {
         pushBuffers = factory;
     }
 
-    RespCommandMetrics metrics() {
+    public RespCommandMetrics metrics() {
         return metrics;
     }
 
@@ -153,7 +160,7 @@ public final class RespEventLoop {
         return counts;
     }
 
-    SlowCommandTimer slow() {
+    public SlowCommandTimer slow() {
         return slow;
     }
 
@@ -162,7 +169,7 @@ public final class RespEventLoop {
         return Objects.requireNonNull(tunnels);
     }
 
-    ClientPauseGate pauses() {
+    public ClientPauseGate pauses() {
         return pauses;
     }
 
@@ -175,7 +182,7 @@ public final class RespEventLoop {
         return executing;
     }
 
-    void executing(boolean commands) {
+    public void executing(boolean commands) {
         executing = commands;
     }
 
@@ -190,7 +197,7 @@ public final class RespEventLoop {
     }
 
     /** A separate reply, to collect results whose number is not known yet. */
-    RespReplyEncoder newReply(boolean resp3) {
+    public RespReplyEncoder newReply(boolean resp3) {
         return reply.sibling(resp3);
     }
 
@@ -211,7 +218,7 @@ public final class RespEventLoop {
     }
 
     /** The client is someone else from now on, with other rights. */
-    void identified(RespConnection connection, ClientIdentity identity) {
+    public void identified(RespConnection connection, ClientIdentity identity) {
         RespClientState client = connection.client();
         shared.monitors().end(connection);
         client.who().identity(identity, client.isSubscriber());
@@ -220,17 +227,17 @@ public final class RespEventLoop {
     }
 
     /** Runs an action on this event loop once the log position is synced. */
-    void onceSynced(long position, Runnable action) {
+    public void onceSynced(long position, Runnable action) {
         gate.await(position, action);
     }
 
     /** Waits for copies of writes. */
-    ReplicaAckBarrier replicas() {
+    public ReplicaAckBarrier replicas() {
         return replicas;
     }
 
     /** The log position of the last write of a connection whose commands are being executed; 0 if it has written nothing. */
-    long lastWrite(RespConnection connection) {
+    public long lastWrite(RespConnection connection) {
         noteWrites(connection);
         return connection.client().lastWrite();
     }

@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.transport.resp.stats.RespCommandCounters;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -10,7 +11,7 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /** The counters of INFO since the start or the last CONFIG RESETSTAT, with rates and peaks. Thread-safe. */
-final class RespInfoStatistics {
+public final class RespInfoStatistics {
     private static final long SAMPLE_NANOS_MIN = 900_000_000;
     private static final Set<String> FAST = Set.of("GET", "SET", "XADD");
 
@@ -46,12 +47,12 @@ final class RespInfoStatistics {
     }
 
     /** The highest use of memory among the samples and this value. */
-    synchronized long peakBytes(long usedBytes) {
+    public synchronized long peakBytes(long usedBytes) {
         peakBytes = Math.max(peakBytes, usedBytes);
         return peakBytes;
     }
 
-    synchronized void totals(Map<String, Object> lines) {
+    public synchronized void totals(Map<String, Object> lines) {
         put(lines, "total_connections_received", clients.accepted());
         put(lines, "total_commands_processed", commands());
         lines.put("instantaneous_ops_per_sec", Math.round(perSecond[0]));
@@ -67,7 +68,7 @@ final class RespInfoStatistics {
     }
 
     /** GET, SET and XADD share the time of the fast path by their numbers of calls. */
-    synchronized void commands(Map<String, Object> lines) {
+    public synchronized void commands(Map<String, Object> lines) {
         long fastCalls = FAST.stream()
                 .mapToLong(name -> sum(each -> each.calls[CommandCatalogue.indexOf(name)]))
                 .sum();
@@ -93,7 +94,7 @@ final class RespInfoStatistics {
         }
     }
 
-    synchronized void errors(Map<String, Object> lines) {
+    public synchronized void errors(Map<String, Object> lines) {
         errors().forEach((prefix, total) -> {
             long count = since("errorstat_" + prefix, total);
             if (count > 0) {
@@ -102,7 +103,7 @@ final class RespInfoStatistics {
         });
     }
 
-    synchronized void reset() {
+    public synchronized void reset() {
         Map<String, Object> unused = new HashMap<>();
         totals(unused);
         commands(unused);
@@ -134,7 +135,7 @@ final class RespInfoStatistics {
         return loops.stream().map(RespEventLoop::counts).mapToLong(counter).sum();
     }
 
-    static String twoPlaces(double number) {
+    public static String twoPlaces(double number) {
         return String.format(Locale.ROOT, "%.2f", number);
     }
 }

@@ -5,6 +5,7 @@ import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.transport.resp.command.RespReplicationCommands;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.ContextInternal;
@@ -22,9 +23,9 @@ import org.slf4j.LoggerFactory;
  * <p>A connection is forwarded with the first command that the leader has to execute. The leader learns the client's
  * address, its credentials and the state of the connection first, see {@link RespReplicationCommands}.
  */
-final class RespLeaderForwarder {
+public final class RespLeaderForwarder {
     /** The option of REPLCONF with which a member of the cluster forwards a connection. */
-    static final String FORWARDED = "SYNAP-RELAY";
+    public static final String FORWARDED = "SYNAP-RELAY";
 
     private static final Logger LOG = LoggerFactory.getLogger(RespLeaderForwarder.class);
     private static final String OK = "+OK\r\n";

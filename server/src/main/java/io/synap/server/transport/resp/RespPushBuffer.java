@@ -2,6 +2,9 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.server.transport.resp.codec.DirectBufferAddresses;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.BufferLimitException;
 import org.jspecify.annotations.Nullable;
 
 /**

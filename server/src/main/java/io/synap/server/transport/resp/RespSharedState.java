@@ -4,13 +4,19 @@ import io.netty.channel.Channel;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.transport.resp.limit.BufferOvercommitPermit;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
+import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.SlowLog;
+import io.synap.server.transport.resp.stats.WrongProtocolLog;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** The state that the event loops of the Redis protocol share. Thread-safe. */
-final class RespSharedState {
+public final class RespSharedState {
     private final RespSettings settings;
     private final DataNode node;
     private final AccessControl control;
@@ -54,11 +60,11 @@ final class RespSharedState {
     }
 
     /** Decides which client may execute which command. */
-    AccessControl control() {
+    public AccessControl control() {
         return control;
     }
 
-    RespDynamicSettings tuning() {
+    public RespDynamicSettings tuning() {
         return tuning;
     }
 
@@ -66,7 +72,7 @@ final class RespSharedState {
         tuning = changed;
     }
 
-    ConnectionBufferBudget buffers() {
+    public ConnectionBufferBudget buffers() {
         return buffers;
     }
 
@@ -75,15 +81,15 @@ final class RespSharedState {
                 channel, clientId, settings, node, buffers, requestOvercommit, replyOvercommit);
     }
 
-    MonitorClientRegistry monitors() {
+    public MonitorClientRegistry monitors() {
         return monitors;
     }
 
-    SlowLog slowLog() {
+    public SlowLog slowLog() {
         return slowLog;
     }
 
-    AclLog aclLog() {
+    public AclLog aclLog() {
         return aclLog;
     }
 
@@ -99,7 +105,7 @@ final class RespSharedState {
     }
 
     /** Starts a pause. It never shortens or weakens the current one. */
-    synchronized void pause(ClientPause more, long nowMillis) {
+    public synchronized void pause(ClientPause more, long nowMillis) {
         ClientPause present = pauseAt(nowMillis);
         pause = present == null ? more : present.with(more);
     }
@@ -107,7 +113,7 @@ final class RespSharedState {
     /**
      * Runs an action on one of the event loops once all current batches have ended. Later batches see earlier changes.
      */
-    void onceBatchesEnd(Runnable action) {
+    public void onceBatchesEnd(Runnable action) {
         List<RespEventLoop> all = List.copyOf(loops);
         AtomicInteger left = new AtomicInteger(all.size());
         for (RespEventLoop loop : all) {
@@ -119,12 +125,12 @@ final class RespSharedState {
         }
     }
 
-    synchronized void unpause() {
+    public synchronized void unpause() {
         pause = null;
         loops.forEach(loop -> loop.pauses().reopenFromAnywhere());
     }
 
-    DataNode node() {
+    public DataNode node() {
         return node;
     }
 
@@ -132,28 +138,28 @@ final class RespSharedState {
         return handlers;
     }
 
-    RespConnectionRegistry clients() {
+    public RespConnectionRegistry clients() {
         return clients;
     }
 
-    List<RespEventLoop> loops() {
+    public List<RespEventLoop> loops() {
         return loops;
     }
 
-    RespInfoStatistics statistics() {
+    public RespInfoStatistics statistics() {
         return statistics;
     }
 
-    long startedMillis() {
+    public long startedMillis() {
         return startedMillis;
     }
 
     /** The time of the last snapshot, in seconds since 1970. As in Redis, a start counts as one. */
-    long lastSaveSeconds(long lastSnapshotMillis) {
+    public long lastSaveSeconds(long lastSnapshotMillis) {
         return Math.max(startedWallMillis, lastSnapshotMillis) / 1000;
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 

@@ -16,6 +16,8 @@ import io.synap.server.core.socket.HalfCloseHandler;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;

@@ -1,14 +1,14 @@
 package io.synap.server.transport.resp;
 
 import io.synap.server.core.socket.EventLoopTimeSlices;
-import io.synap.server.data.collection.ResumableCommand;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The progress of a long command that is executed in slices. Requests of other connections are executed between the
  * slices, and the client receives a single reply. Confined to one event loop.
  */
-final class SlicedCommandProgress {
+public final class SlicedCommandProgress {
     /** The clock is read once per this number of steps, so never for short commands. */
     private static final int STEPS_PER_LOOK = 64;
 
@@ -22,33 +22,33 @@ final class SlicedCommandProgress {
     private long awaited;
 
     /** The next argument to process. */
-    int next() {
+    public int next() {
         return next;
     }
 
     /** Adds the results of one argument. */
-    void addResults(int results) {
+    public void addResults(int results) {
         next++;
         total += results;
     }
 
     /** Adds the results of several arguments. */
-    void addResults(int arguments, long results) {
+    public void addResults(int arguments, long results) {
         next += arguments;
         total += results;
     }
 
     /** Adds results of the same argument. */
-    void add(int results) {
+    public void add(int results) {
         total += results;
     }
 
-    long total() {
+    public long total() {
         return total;
     }
 
     /** A separate reply for results whose number is not known yet. */
-    RespReplyEncoder gathered(RespCommandContext call) {
+    public RespReplyEncoder gathered(RespCommandContext call) {
         RespReplyEncoder results = gathered;
         if (results == null) {
             results = call.loop().newReply(call.reply().isResp3());

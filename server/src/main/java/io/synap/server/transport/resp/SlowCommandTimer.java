@@ -4,6 +4,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespLimits;
 import io.synap.protocol.resp.RespParser;
+import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.server.transport.resp.stats.RespCommandCounters;
+import io.synap.server.transport.resp.stats.SlowLog;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,7 +17,7 @@ import java.util.List;
  * together. If such a run is slow, its last command is logged with the number of commands. All other commands are
  * measured one by one.
  */
-final class SlowCommandTimer {
+public final class SlowCommandTimer {
     private final RespSharedState shared;
     private final RespCommandCounters counts;
     /** Parses a command of the fast path for the log. */
@@ -97,7 +100,7 @@ final class SlowCommandTimer {
     }
 
     /** Reports the total time of a command that was executed in slices. */
-    void ended(RespCaller connection, long nanos, List<byte[]> arguments) {
+    public void ended(RespCaller connection, long nanos, List<byte[]> arguments) {
         tuning = shared.tuning();
         limitNanos = tuning.slowMicros() * 1000L;
         if (isSlow(nanos)) {

@@ -2,13 +2,14 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** A command with subcommands, such as CLIENT. Confined to one event loop. */
-final class SubcommandDispatcher implements RespCommandHandler {
+public final class SubcommandDispatcher implements RespCommandHandler {
     /** A subcommand. Its arity includes both names. */
     private record Subcommand(String fullName, int arity, RespCommandHandler handler) {
         boolean accepts(int arguments) {
@@ -21,13 +22,13 @@ final class SubcommandDispatcher implements RespCommandHandler {
     private @Nullable RespCommandHandler alone;
     private final List<String> help = new ArrayList<>();
 
-    SubcommandDispatcher(String container) {
+    public SubcommandDispatcher(String container) {
         this.container = container;
         help.add(container + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
         table.put("HELP", new Subcommand(fullName("HELP"), 2, this::help));
     }
 
-    SubcommandDispatcher add(String name, int arity, String explanation, RespCommandHandler handler) {
+    public SubcommandDispatcher add(String name, int arity, String explanation, RespCommandHandler handler) {
         table.put(name, new Subcommand(fullName(name), arity, handler));
         help.add(name);
         help.add("    " + explanation);
@@ -35,7 +36,7 @@ final class SubcommandDispatcher implements RespCommandHandler {
     }
 
     /** Sets the handler of the command without a subcommand. */
-    SubcommandDispatcher alone(RespCommandHandler handler) {
+    public SubcommandDispatcher alone(RespCommandHandler handler) {
         alone = handler;
         return this;
     }
@@ -75,7 +76,7 @@ final class SubcommandDispatcher implements RespCommandHandler {
     }
 
     /** The error of Redis for a known subcommand with invalid arguments. */
-    static SynapException wrongArguments(RespCommandContext call, String container) {
+    public static SynapException wrongArguments(RespCommandContext call, String container) {
         return RespCommandContext.error("unknown subcommand or wrong number of arguments for '"
                 + RespCommandTable.cText(call.arguments(), 1, 128) + "'. Try " + container + " HELP.");
     }

@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * A command that stops its connection until it is answered. Confined to the connection's event loop, except where
  * noted. Only the first answer counts, and none after the connection has closed.
  */
-final class SuspendedCommand {
+public final class SuspendedCommand {
     private final RespCaller connection;
     private final EventExecutor eventLoop;
     private @Nullable Future<?> timer;
@@ -30,10 +31,10 @@ final class SuspendedCommand {
     private boolean answersItself;
 
     /** What the command waits for; any thread can read it. */
-    volatile List<Awaited> awaited = List.of();
+    public volatile List<Awaited> awaited = List.of();
 
     /** A key or room of a database, or a queue. */
-    record Awaited(int database, Bytes name) {}
+    public record Awaited(int database, Bytes name) {}
 
     SuspendedCommand(RespCaller connection, EventExecutor eventLoop) {
         this.connection = connection;
@@ -44,7 +45,7 @@ final class SuspendedCommand {
      * Answers the command; the reply is sent once this log position is synced, 0 means at once. If a batch is being
      * executed, the answer is written after it.
      */
-    void complete(long awaited, Consumer<RespReplyEncoder> answer) {
+    public void complete(long awaited, Consumer<RespReplyEncoder> answer) {
         if (connection.loop().isExecuting()) {
             eventLoop.execute(() -> answer(awaited, answer));
         } else {
@@ -60,7 +61,7 @@ final class SuspendedCommand {
     }
 
     /** Sets an action for when the command is answered or its connection closes. */
-    void whenOver(Runnable action) {
+    public void whenOver(Runnable action) {
         whenOver = action;
     }
 
@@ -70,17 +71,17 @@ final class SuspendedCommand {
     }
 
     /** Marks a command that the server answers without other clients, although CLIENT UNBLOCK can end it earlier. */
-    void answersItself() {
+    public void answersItself() {
         answersItself = true;
     }
 
     /** Lets CLIENT UNBLOCK end the command, with this reply or an error. */
-    void mayBeUnblocked(Consumer<RespReplyEncoder> answerOfNothing) {
+    public void mayBeUnblocked(Consumer<RespReplyEncoder> answerOfNothing) {
         nothing = answerOfNothing;
     }
 
     /** Ends the command without a result after a timeout; 0 means no timeout. */
-    void timeOutIn(long millis) {
+    public void timeOutIn(long millis) {
         if (millis > 0) {
             Consumer<RespReplyEncoder> answer = Objects.requireNonNull(nothing);
             timer = eventLoop.schedule(() -> complete(0, answer), millis, TimeUnit.MILLISECONDS);
@@ -99,12 +100,12 @@ final class SuspendedCommand {
     }
 
     /** As {@link #complete}, from any thread. */
-    void completeFromAnywhere(Consumer<RespReplyEncoder> answer) {
+    public void completeFromAnywhere(Consumer<RespReplyEncoder> answer) {
         eventLoop.execute(() -> complete(0, answer));
     }
 
     /** Answers with the result or the error of work on another thread. */
-    <T> void completeAfter(CompletionStage<T> work, BiConsumer<RespReplyEncoder, T> answer) {
+    public <T> void completeAfter(CompletionStage<T> work, BiConsumer<RespReplyEncoder, T> answer) {
         var _ = work.whenComplete((result, failure) -> {
             Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
             if (cause != null && !(cause instanceof SynapException)) {

@@ -1,7 +1,8 @@
 /**
- * The server of the Redis protocol. A request is read, executed and answered on the event loop of its socket. Read
- * {@link io.synap.server.transport.resp.RespServer} first, then {@code RespConnection}, {@code RespEventLoop} and
- * {@code RespCommandDispatcher}. Commands are in the classes with their names.
+ * The server of the Redis protocol: connections, dispatch, transactions and blocking. A request is read, executed and
+ * answered on the event loop of its socket. Reading order: {@code RespServer}, {@code RespConnection},
+ * {@code RespEventLoop}, {@code RespCommandDispatcher}. The handlers come from a {@code RespHandlerProvider}, and work
+ * with a {@code RespCommandContext}.
  */
 @NullMarked
 package io.synap.server.transport.resp;

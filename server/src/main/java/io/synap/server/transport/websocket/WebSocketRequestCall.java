@@ -13,10 +13,10 @@ import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.completion.OperationRequester;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

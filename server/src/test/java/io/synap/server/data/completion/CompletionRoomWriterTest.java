@@ -16,6 +16,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamLimits;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.cluster.replica.StubReplicationAdmin;
 import io.synap.server.core.admin.ServerAdmin;
-import io.synap.server.data.completion.OperationRequester;
+import io.synap.server.core.security.OperationRequester;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -9,19 +9,19 @@ import java.lang.reflect.Proxy;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /** A file store whose writes and fsyncs can be blocked. */
-final class BlockingFileStore {
+public final class BlockingFileStore {
     private final ReentrantReadWriteLock gate = new ReentrantReadWriteLock();
 
     /** Lets every write and sync wait until {@link #release}, which is to be called on the same thread. */
-    void hold() {
+    public void hold() {
         gate.writeLock().lock();
     }
 
-    void release() {
+    public void release() {
         gate.writeLock().unlock();
     }
 
-    FileStore store() {
+    public FileStore store() {
         DiskFileStore disk = new DiskFileStore();
         return proxy(FileStore.class, (method, arguments) -> {
             Object result = invoke(method, disk, arguments);

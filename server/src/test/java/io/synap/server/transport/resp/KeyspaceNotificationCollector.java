@@ -16,14 +16,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Collects a node's keyspace notifications: each message as channel, blank, payload. */
-final class KeyspaceNotificationCollector implements KeyspaceNotificationPublisher.Publisher, AutoCloseable {
+public final class KeyspaceNotificationCollector implements KeyspaceNotificationPublisher.Publisher, AutoCloseable {
     private static final int WAIT_SECONDS = 20;
 
     private final ExecutorService loop = Executors.newSingleThreadExecutor();
     private final LinkedBlockingQueue<String> messages = new LinkedBlockingQueue<>(1 << 20);
     private final KeyspaceNotificationPublisher notifier;
 
-    KeyspaceNotificationCollector(DataNode node) {
+    public KeyspaceNotificationCollector(DataNode node) {
         notifier = new KeyspaceNotificationPublisher(node.notifications(), loop, node::synced, this);
         node.onSynced(position -> notifier.wake());
     }
@@ -43,7 +43,7 @@ final class KeyspaceNotificationCollector implements KeyspaceNotificationPublish
     }
 
     /** What was published before the message that ends with a word. */
-    List<String> until(String end) {
+    public List<String> until(String end) {
         List<String> before = new ArrayList<>();
         while (true) {
             String message = next();
@@ -55,7 +55,7 @@ final class KeyspaceNotificationCollector implements KeyspaceNotificationPublish
     }
 
     /** The next message. */
-    String next() {
+    public String next() {
         try {
             String message = messages.poll(WAIT_SECONDS, TimeUnit.SECONDS);
             assertThat(message).as("a message within %d s", WAIT_SECONDS).isNotNull();
@@ -67,7 +67,7 @@ final class KeyspaceNotificationCollector implements KeyspaceNotificationPublish
     }
 
     /** The next messages. */
-    List<String> next(int count) {
+    public List<String> next(int count) {
         List<String> all = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             all.add(next());
@@ -77,7 +77,7 @@ final class KeyspaceNotificationCollector implements KeyspaceNotificationPublish
 
     /** The next message if there is one already, once all that can be published is. */
     @Nullable
-    String poll() {
+    public String poll() {
         notifier.wake();
         CompletableFuture.runAsync(() -> {}, loop).join();
         return messages.poll();

@@ -13,16 +13,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** A socket that shows replies as the bytes they are, as Latin-1. */
-final class RawRespConnection implements AutoCloseable {
+public final class RawRespConnection implements AutoCloseable {
     private final Socket socket;
     private final InputStream in;
 
-    RawRespConnection(int port) throws IOException {
+    public RawRespConnection(int port) throws IOException {
         this(port, 0);
     }
 
     /** With a receive buffer of about that many bytes; 0 for the system's choice. */
-    RawRespConnection(int port, int receiveBufferBytes) throws IOException {
+    public RawRespConnection(int port, int receiveBufferBytes) throws IOException {
         socket = new Socket();
         if (receiveBufferBytes > 0) {
             socket.setReceiveBufferSize(receiveBufferBytes);
@@ -34,11 +34,11 @@ final class RawRespConnection implements AutoCloseable {
     }
 
     /** The port of the server. */
-    int port() {
+    public int port() {
         return socket.getPort();
     }
 
-    static String encode(List<String> command) {
+    public static String encode(List<String> command) {
         StringBuilder text = new StringBuilder("*" + command.size() + "\r\n");
         for (String each : command) {
             text.append('$').append(each.length()).append("\r\n").append(each).append("\r\n");
@@ -46,22 +46,22 @@ final class RawRespConnection implements AutoCloseable {
         return text.toString();
     }
 
-    void send(String bytes) throws IOException {
+    public void send(String bytes) throws IOException {
         socket.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    String call(String... command) throws IOException {
+    public String call(String... command) throws IOException {
         send(encode(List.of(command)));
         return reply();
     }
 
     /** Whether something has come that was not read. */
-    boolean hasReply() throws IOException {
+    public boolean hasReply() throws IOException {
         return in.available() > 0;
     }
 
     /** The next whole reply, with everything nested in it. */
-    String reply() throws IOException {
+    public String reply() throws IOException {
         ByteArrayOutputStream into = new ByteArrayOutputStream();
         reply(into);
         return into.toString(StandardCharsets.ISO_8859_1);
@@ -109,12 +109,12 @@ final class RawRespConnection implements AutoCloseable {
     }
 
     /** Exactly this number of bytes. */
-    String bytes(int count) throws IOException {
+    public String bytes(int count) throws IOException {
         return new String(in.readNBytes(count), StandardCharsets.ISO_8859_1);
     }
 
     /** Everything until the server closes. */
-    String untilClosed() throws IOException {
+    public String untilClosed() throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         byte[] piece = new byte[8192];
         try {
@@ -133,7 +133,7 @@ final class RawRespConnection implements AutoCloseable {
     }
 
     /** Closes as a process does that is killed with something unread. */
-    void reset() throws IOException {
+    public void reset() throws IOException {
         socket.setSoLinger(true, 0);
         socket.close();
     }

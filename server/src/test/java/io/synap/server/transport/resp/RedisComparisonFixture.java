@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * One connection to Synap and one to a peer, both empty at first, which must answer with the same bytes. The servers are shared by all
  * tests. A test is skipped if its peer is not installed.
  */
-final class RedisComparisonFixture implements AutoCloseable {
+public final class RedisComparisonFixture implements AutoCloseable {
 
     /** It is fixed, because a rare case of a peer must not fail a build that has nothing to do with it. */
     private static final long SEED = Long.getLong("synap.seed", 1);
@@ -43,12 +43,12 @@ final class RedisComparisonFixture implements AutoCloseable {
     }
 
     /** Beside Redis 7.0, in this version of the protocol. */
-    static RedisComparisonFixture redis(int version) throws IOException {
+    public static RedisComparisonFixture redis(int version) throws IOException {
         return beside("redis-server", version);
     }
 
     /** Beside Valkey, for what Redis 7.0 lacks. */
-    static RedisComparisonFixture valkey(int version) throws IOException {
+    public static RedisComparisonFixture valkey(int version) throws IOException {
         return beside("valkey-server", version);
     }
 
@@ -67,20 +67,20 @@ final class RedisComparisonFixture implements AutoCloseable {
     }
 
     /** Numbers from the seed that a failure prints. */
-    SplittableRandom random() {
+    public SplittableRandom random() {
         return new SplittableRandom(SEED + version);
     }
 
-    RawRespConnection ours() {
+    public RawRespConnection ours() {
         return ours;
     }
 
-    RawRespConnection theirs() {
+    public RawRespConnection theirs() {
         return theirs;
     }
 
     /** Compares the replies to a command, and returns ours. */
-    String same(String... command) throws IOException {
+    public String same(String... command) throws IOException {
         return same(
                 command[0].equalsIgnoreCase("TTL") ? RedisComparisonFixture::asItWasSet : UnaryOperator.identity(),
                 command);
@@ -94,7 +94,7 @@ final class RedisComparisonFixture implements AutoCloseable {
     }
 
     /** Compares the replies after both have been brought into a form, for example {@link #unordered}. */
-    String same(UnaryOperator<String> form, String... command) throws IOException {
+    public String same(UnaryOperator<String> form, String... command) throws IOException {
         String expected = theirs.call(command);
         String actual = ours.call(command);
         if (!actual.equals(expected)) {
@@ -106,7 +106,7 @@ final class RedisComparisonFixture implements AutoCloseable {
     }
 
     /** Compares the commands of a resource, one a line. A first word {@code ~} or {@code ~2} allows any order of elements or pairs. */
-    void play(String resource) throws IOException {
+    public void play(String resource) throws IOException {
         for (List<String> line : RedisComparisonTest.script(resource)) {
             int width = line.isEmpty() ? -1 : List.of("~", "~2").indexOf(line.getFirst()) + 1;
             if (width > 0) {
@@ -118,7 +118,7 @@ final class RedisComparisonFixture implements AutoCloseable {
     }
 
     /** Sorts a flat reply of strings without line breaks, in groups of this many elements. */
-    static UnaryOperator<String> unordered(int width) {
+    public static UnaryOperator<String> unordered(int width) {
         return reply -> {
             List<String> lines = List.of(reply.split("\r\n", -1));
             List<String> groups = new ArrayList<>();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 /** The same commands to Synap and to Redis 7.0, and the same bytes from both. Skipped without Redis. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
-class RedisComparisonTest {
+public class RedisComparisonTest {
     private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
     private static final int RANDOM_COMMANDS = 8_000;
 
@@ -202,7 +202,7 @@ class RedisComparisonTest {
                 .isEqualTo(expected.replaceFirst("\\$\\d+\r\n7\\.[.\\d]+", ""));
     }
 
-    static List<List<String>> script(String resource) throws IOException {
+    public static List<List<String>> script(String resource) throws IOException {
         try (InputStream in = RedisComparisonTest.class.getResourceAsStream(resource)) {
             String text = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.US_ASCII);
             List<List<String>> script = new ArrayList<>();
@@ -245,7 +245,7 @@ class RedisComparisonTest {
         return words;
     }
 
-    static List<List<String>> randomSession(SplittableRandom random) {
+    public static List<List<String>> randomSession(SplittableRandom random) {
         List<List<String>> commands = new ArrayList<>();
         commands.add(List.of("flushall"));
         for (int i = 0; i < RANDOM_COMMANDS; i++) {

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A Redis to compare with, on a free port, which keeps nothing. */
-final class RedisProcess implements AutoCloseable {
+public final class RedisProcess implements AutoCloseable {
     private final Process process;
     private final int port;
 
@@ -19,7 +19,7 @@ final class RedisProcess implements AutoCloseable {
     }
 
     /** Starts one and waits until it answers; null when Redis is not installed. */
-    static @Nullable RedisProcess start() throws IOException {
+    public static @Nullable RedisProcess start() throws IOException {
         return start("redis-server");
     }
 
@@ -28,7 +28,7 @@ final class RedisProcess implements AutoCloseable {
         return start(program, List.of());
     }
 
-    static @Nullable RedisProcess start(String program, List<String> options) throws IOException {
+    public static @Nullable RedisProcess start(String program, List<String> options) throws IOException {
         int port = TestPorts.free();
         List<String> command = new ArrayList<>(
                 List.of(program, "--port", "" + port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"));
@@ -49,7 +49,7 @@ final class RedisProcess implements AutoCloseable {
         throw new IOException(program + " did not start");
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 

@@ -11,6 +11,8 @@ import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
+import io.synap.server.data.stream.event.RespStreamCommands;
+import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

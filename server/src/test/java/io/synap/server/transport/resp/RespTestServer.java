@@ -27,8 +27,13 @@ import io.synap.server.data.pubsub.PubSubLimits;
 import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.queue.QueueLimits;
+import io.synap.server.data.script.SharedScriptState;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.transport.resp.command.RespAdminOperations;
+import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Clock;
@@ -130,11 +135,11 @@ public final class RespTestServer implements AutoCloseable {
                 new FakeAdmin(live, TestAccounts.of(node)));
     }
 
-    static RespTestServer start() {
+    public static RespTestServer start() {
         return start(settings -> settings);
     }
 
-    static RespTestServer start(UnaryOperator<RespSettings> change) {
+    public static RespTestServer start(UnaryOperator<RespSettings> change) {
         return new RespTestServer(0, engine -> null, change);
     }
 
@@ -160,7 +165,7 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** With one event loop, so that a published message has arrived when the publisher has its reply. */
-    static RespTestServer onOneLoop() {
+    public static RespTestServer onOneLoop() {
         return start(settings -> RespSettings.defaults(settings.host(), 0, 1, VALUE_BYTES_MAX));
     }
 
@@ -188,11 +193,11 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** With a log; every reply waits until it is synced. */
-    static RespTestServer gated(Function<StorageEngine, @Nullable WriteAheadLog> openLog) {
+    public static RespTestServer gated(Function<StorageEngine, @Nullable WriteAheadLog> openLog) {
         return new RespTestServer(0, openLog, settings -> settings);
     }
 
-    static RespSettings withLimits(
+    public static RespSettings withLimits(
             RespSettings settings, RespLimits limits, int connectionsMax, long idleMillis, long outputMax) {
         RespDynamicSettings tuning = settings.tuning();
         return with(
@@ -216,7 +221,7 @@ public final class RespTestServer implements AutoCloseable {
                 buffersMax);
     }
 
-    static RespSettings withPushes(RespSettings settings, long pushBytesMax) {
+    public static RespSettings withPushes(RespSettings settings, long pushBytesMax) {
         return with(
                 settings,
                 settings.limits(),
@@ -258,11 +263,11 @@ public final class RespTestServer implements AutoCloseable {
                 .join();
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 
-    DataNode node() {
+    public DataNode node() {
         return node;
     }
 
@@ -270,12 +275,12 @@ public final class RespTestServer implements AutoCloseable {
         return Objects.requireNonNull(majority);
     }
 
-    PubSubService pubSub() {
+    public PubSubService pubSub() {
         return pubSub;
     }
 
     /** The number of connections that were closed because their buffers exceeded a limit. */
-    int bufferLimitsExceeded() {
+    public int bufferLimitsExceeded() {
         return bufferLimits.get();
     }
 
@@ -283,7 +288,7 @@ public final class RespTestServer implements AutoCloseable {
         return families.scripts();
     }
 
-    RespServer server() {
+    public RespServer server() {
         return server;
     }
 

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** Random commands on a few streams, with ids that are given: so that two servers can be compared. */
-final class StreamCommandGenerator {
+public final class StreamCommandGenerator {
     private static final int COMMANDS = 4_000;
 
     private StreamCommandGenerator() {}
 
-    static List<List<String>> session(SplittableRandom random) {
+    public static List<List<String>> session(SplittableRandom random) {
         List<List<String>> commands = new ArrayList<>();
         commands.add(List.of("DEL", "s0", "s1", "s2"));
         for (int i = 0; i < COMMANDS; i++) {

@@ -5,7 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.server.data.collection.RespPrefixedException;
+import io.synap.server.transport.resp.codec.RespPrefixedException;
 import java.util.Arrays;
 
 /**

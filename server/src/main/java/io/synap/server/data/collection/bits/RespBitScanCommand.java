@@ -5,8 +5,8 @@ import io.synap.engine.memory.LargeValue;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.ResumableCommand;
 import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.ResumableCommand;
 import org.jspecify.annotations.Nullable;
 
 /** One BITCOUNT or BITPOS. A long range is read in steps, from the value as it was at the start. Confined to one event loop. */

@@ -7,7 +7,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;

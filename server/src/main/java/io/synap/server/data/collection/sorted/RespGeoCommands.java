@@ -10,7 +10,7 @@ import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 

@@ -8,7 +8,7 @@ import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
 import io.synap.server.data.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.Collections;
 import java.util.Iterator;
 

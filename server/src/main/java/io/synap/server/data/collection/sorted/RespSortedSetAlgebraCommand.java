@@ -11,7 +11,7 @@ import io.synap.server.data.collection.OffHeapMemberBuffer;
 import io.synap.server.data.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

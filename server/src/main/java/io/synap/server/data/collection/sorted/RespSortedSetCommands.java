@@ -24,7 +24,7 @@ import io.synap.server.data.collection.RespRandomMemberCommand;
 import io.synap.server.data.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
-import io.synap.server.transport.resp.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
 /** The commands on single members of sorted sets, and the pops. Confined to one event loop. */
 public final class RespSortedSetCommands {

@@ -3,7 +3,7 @@ package io.synap.server.data.collection.sorted;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
-import io.synap.server.data.collection.ResumableCommand;
+import io.synap.server.transport.resp.ResumableCommand;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.function.DoubleBinaryOperator;

@@ -1,0 +1,69 @@
+package io.synap.server.core.security;
+
+import io.synap.protocol.operation.Bytes;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The client that requested an operation.
+ *
+ * @param requestId the client's ID of the request, or empty
+ * @param userId the user, or empty
+ * @param hasRequestRoom whether the result is written to the room of the request
+ */
+public record OperationRequester(String requestId, String userId, boolean hasRequestRoom) {
+    public static final OperationRequester NOBODY = new OperationRequester("", "");
+
+    public OperationRequester(String requestId, String userId) {
+        this(requestId, userId, !requestId.isEmpty());
+    }
+
+    /** Whether there is a room for the result. */
+    public boolean isKnown() {
+        return hasRequestRoom || !userId.isEmpty();
+    }
+
+    /** Adds an ID of the request if there is none. */
+    public OperationRequester or(String otherRequestId) {
+        return requestId.isEmpty() ? new OperationRequester(otherRequestId, userId) : this;
+    }
+
+    /** The room for the result of a request. */
+    public static String requestRoom(String requestId) {
+        return "request_" + requestId;
+    }
+
+    /** The room for the results of a user's requests. */
+    public static String userRoom(String userId) {
+        return "user_" + userId;
+    }
+
+    /** The rooms for the result. */
+    public List<Bytes> rooms() {
+        List<Bytes> rooms = new ArrayList<>(2);
+        if (hasRequestRoom) {
+            rooms.add(Bytes.utf8(requestRoom(requestId)));
+        }
+        if (!userId.isEmpty()) {
+            rooms.add(Bytes.utf8(userRoom(userId)));
+        }
+        return rooms;
+    }
+
+    /** Whether the name is that of such a room. */
+    public static boolean isRoom(byte[] name) {
+        return begins(name, "request_") || begins(name, "user_");
+    }
+
+    private static boolean begins(byte[] name, String prefix) {
+        if (name.length <= prefix.length()) {
+            return false;
+        }
+        for (int i = 0; i < prefix.length(); i++) {
+            if (name[i] != prefix.charAt(i)) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,136 @@
+package io.synap.server.data.dump;
+
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuClock;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.rdb.RdbDumpPayload;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.codec.RespPrefixedException;
+
+/** DUMP and RESTORE. Confined to one event loop. */
+public final class RespDumpCommands {
+
+    private static final int FREQUENCY_MAX = 255;
+
+    private final KeyDumpRestorer restore;
+    private boolean replaces;
+    private boolean isAbsolute;
+
+    /** Negative if it is not given, as is the next one. */
+    private long idleSeconds;
+
+    private long frequency;
+
+    public RespDumpCommands(RespEventLoop loop, StreamLimits streams) {
+        restore = new KeyDumpRestorer(
+                loop.access(),
+                loop.node().engine(),
+                streams,
+                loop.settings().limits().bulkBytesMax());
+    }
+
+    public void register(RespCommandTable table) {
+        table.resumable().add("DUMP", call -> call.run(new KeyDumpSerializer()));
+        table.add("RESTORE", this::restore);
+    }
+
+    private void restore(RespCommandContext call) {
+        readOptions(call);
+        if (!CollectionAccessor.hasLogSpace(call)) {
+            return;
+        }
+        ShardAccessor access = call.access();
+        long shard = CollectionAccessor.shards(call, 1, 1);
+        access.begin(shard);
+        try {
+            ensureReplaceable(call);
+        } finally {
+            access.commit();
+        }
+        long deadline = deadline(call);
+        if (!RdbDumpPayload.isIntact(
+                RawMemory.segment(call.address(3), call.length(3)).asByteBuffer())) {
+            throw RespCommandContext.error("DUMP payload version or checksum are wrong");
+        }
+        try {
+            // The payload is read without the lock.
+            restore.prepare(call.nameAt(1), call.argument(3), deadline);
+            access.begin(shard);
+            try {
+                ensureReplaceable(call);
+                restore.apply();
+                setStatistics(call);
+            } finally {
+                access.commit();
+            }
+        } finally {
+            restore.clear();
+        }
+        call.reply().ok();
+    }
+
+    private void readOptions(RespCommandContext call) {
+        replaces = false;
+        isAbsolute = false;
+        idleSeconds = -1;
+        frequency = -1;
+        for (int i = 4; i < call.count(); i++) {
+            boolean hasValue = i + 1 < call.count();
+            if (call.is(i, "REPLACE")) {
+                replaces = true;
+            } else if (call.is(i, "ABSTTL")) {
+                isAbsolute = true;
+            } else if (call.is(i, "IDLETIME") && hasValue && frequency < 0) {
+                idleSeconds = call.integer(++i);
+                if (idleSeconds < 0) {
+                    throw RespCommandContext.error("Invalid IDLETIME value, must be >= 0");
+                }
+            } else if (call.is(i, "FREQ") && hasValue && idleSeconds < 0) {
+                frequency = call.integer(++i);
+                if (frequency < 0 || frequency > FREQUENCY_MAX) {
+                    throw RespCommandContext.error("Invalid FREQ value, must be >= 0 and <= 255");
+                }
+            } else {
+                throw RespCommandContext.syntax();
+            }
+        }
+    }
+
+    private void ensureReplaceable(RespCommandContext call) {
+        if (!replaces && call.access().existsLocked(call.key(1), call.length(1))) {
+            throw new RespPrefixedException(ErrorCode.KEY_EXISTS, "BUSYKEY", "Target key name already exists.");
+        }
+    }
+
+    private long deadline(RespCommandContext call) {
+        long time = call.integer(2);
+        if (time < 0) {
+            throw RespCommandContext.error("Invalid TTL value, must be >= 0");
+        }
+        long now = call.access().now();
+        return time == 0 ? 0 : isAbsolute ? call.access().ofWall(time) : now + Math.min(time, Long.MAX_VALUE - now);
+    }
+
+    /** Like all statistics of use, they are not in the log. */
+    private void setStatistics(RespCommandContext call) {
+        boolean countsFrequency = call.loop().node().budget().policy() == EvictionPolicy.ALLKEYS_LFU;
+        long entry = (countsFrequency ? frequency : idleSeconds) < 0
+                ? 0
+                : call.access().findLocked(call.key(1), call.length(1));
+        if (entry != 0) {
+            long now = call.access().now();
+            KeyValueEntry.setAccess(
+                    entry,
+                    countsFrequency
+                            ? LruLfuClock.ofFrequency((int) frequency, now)
+                            : LruLfuClock.ofIdleTime(idleSeconds, now));
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.synap.server.data.kv;
+
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.server.core.node.DatabaseService;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.key.RespKeyArguments;
+
+/** Commands on whole databases. Confined to one event loop. */
+final class RespDatabaseCommands {
+    private final DatabaseService databases;
+
+    RespDatabaseCommands(DatabaseService databases) {
+        this.databases = databases;
+    }
+
+    void register(RespCommandTable table) {
+        table.add(
+                "DBSIZE",
+                call -> call.reply().integer(databases.size(call.allowed().rights())));
+        table.add("FLUSHALL", call -> flush(call, 0, EncodedOperation.DATABASES - 1));
+        table.add(
+                "FLUSHDB",
+                call -> flush(call, call.access().database(), call.access().database()));
+        table.add("SWAPDB", this::swap);
+    }
+
+    private void flush(RespCommandContext call, int first, int last) {
+        if (call.count() > 2 || (call.count() == 2 && !call.is(1, "SYNC") && !call.is(1, "ASYNC"))) {
+            throw RespCommandContext.syntax();
+        }
+        if (call.hasLogSpace(databases.logBytes())) {
+            databases.flush(first, last);
+            call.reply().ok();
+        }
+    }
+
+    private void swap(RespCommandContext call) {
+        int one = index(call, 1, "first");
+        int other = index(call, 2, "second");
+        databases.swap(
+                RespKeyArguments.database(one),
+                RespKeyArguments.database(other),
+                call.allowed().rights());
+        call.reply().ok();
+    }
+
+    private static int index(RespCommandContext call, int argument, String which) {
+        long index = call.integerOr(argument, Long.MAX_VALUE);
+        if (index != (int) index) {
+            throw RespCommandContext.error("invalid " + which + " DB index");
+        }
+        return (int) index;
+    }
+}

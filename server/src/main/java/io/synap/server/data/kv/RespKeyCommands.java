@@ -1,0 +1,229 @@
+package io.synap.server.data.kv;
+
+import io.synap.engine.stream.RoomTable;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.kv.KeyMoveService.Kind;
+import io.synap.server.data.kv.KeyMoveService.Order;
+import io.synap.server.data.kv.KvService.Move;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SlicedCommandProgress;
+import io.synap.server.transport.resp.key.RespKeyArguments;
+import org.jspecify.annotations.Nullable;
+
+/** Commands on keys and their deadlines. Confined to one event loop. */
+final class RespKeyCommands {
+    private final KvService kv;
+    private final StreamLimits streams;
+
+    RespKeyCommands(KvService kv, StreamLimits streams) {
+        this.kv = kv;
+        this.streams = streams;
+    }
+
+    void register(RespCommandTable table) {
+        table.add("DEL", this::delete);
+        table.add("UNLINK", this::delete);
+        table.add("EXISTS", call -> countPresent(call, false));
+        table.add("TOUCH", call -> countPresent(call, true));
+        table.add("TYPE", call -> call.reply().simple(RespKeyReader.type(call, 1)));
+        table.add("RENAME", call -> rename(call, false));
+        table.add("RENAMENX", call -> rename(call, true));
+        table.add("COPY", this::copy);
+        table.add("MOVE", call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.smallInteger(2)), false));
+        table.add("EXPIRE", call -> expire(call, ExpiryOption.EX));
+        table.add("PEXPIRE", call -> expire(call, ExpiryOption.PX));
+        table.add("EXPIREAT", call -> expire(call, ExpiryOption.EXAT));
+        table.add("PEXPIREAT", call -> expire(call, ExpiryOption.PXAT));
+        table.add("EXPIRETIME", call -> replyDeadline(call, false, 1000));
+        table.add("PEXPIRETIME", call -> replyDeadline(call, false, 1));
+        table.add("TTL", call -> replyDeadline(call, true, 1000));
+        table.add("PTTL", call -> replyDeadline(call, true, 1));
+        table.add(
+                "PERSIST",
+                call -> call.reply().integer(kv.persist(call.nameAt(1)).applied()));
+    }
+
+    /** Deletes keys; if a key is absent, the room with its name. */
+    private void delete(RespCommandContext call) {
+        SlicedCommandProgress progress = call.progress();
+        if (progress.next() == 1 && call.count() > 2) {
+            requireAll(call);
+        }
+        while (progress.next() < call.count()) {
+            int key = progress.next();
+            if (call.isSliceOver(1) || !call.hasLogSpace(call.length(key))) {
+                return;
+            }
+            boolean removed =
+                    kv.delete(call.nameAt(key), 0, 0, ShardAccessor.noSink()).applied();
+            if (!removed && call.count() == 2) {
+                requireIfRoom(call, key);
+            }
+            progress.addResults(removed ? 1 : 0);
+        }
+        call.reply().integer(progress.total());
+    }
+
+    /** Refuses the command before it has removed anything. */
+    private static void requireAll(RespCommandContext call) {
+        boolean mayRemoveRooms = call.allowed().rights().allowAll(PermissionDomain.STREAM, Permission.CONFIGURE);
+        for (int i = 1; i < call.count(); i++) {
+            int shard = HashSlots.shardOf(call.key(i), call.length(i));
+            RoomTable rooms = call.loop()
+                    .node()
+                    .engine()
+                    .shard(shard)
+                    .streams()
+                    .tables()
+                    .of(call.access().database());
+            if (mayRemoveRooms ? rooms.marked().iterator().hasNext() : rooms.count() > 0) {
+                requireIfRoom(call, i);
+            }
+        }
+    }
+
+    /** @throws SynapException NO_PERMISSION if only a room has the name, and the client may not remove it as a key */
+    private static void requireIfRoom(RespCommandContext call, int index) {
+        ShardAccessor access = call.access();
+        StreamRoom room = access.openRoom(call.key(index), call.length(index));
+        try {
+            if (room != null && access.openShard().peek(call.key(index), call.length(index), access.now()) == 0) {
+                access.rooms().require(Permission.CONFIGURE, room.database(), room.name());
+            }
+        } finally {
+            access.close();
+        }
+    }
+
+    private static void countPresent(RespCommandContext call, boolean use) {
+        SlicedCommandProgress progress = call.progress();
+        while (progress.next() < call.count()) {
+            if (call.isSliceOver(1)) {
+                return;
+            }
+            progress.addResults(RespKeyReader.exists(call, progress.next(), use) ? 1 : 0);
+        }
+        call.reply().integer(progress.total());
+    }
+
+    private void rename(RespCommandContext call, boolean onlyIfAbsent) {
+        Move move = execute(
+                call,
+                new Order(
+                        Kind.RENAME,
+                        call.nameAt(1),
+                        call.nameAt(2),
+                        call.access().database(),
+                        !onlyIfAbsent));
+        if (move == null) {
+            return;
+        }
+        if (move == Move.SOURCE_ABSENT) {
+            throw new SynapException(ErrorCode.KEY_NOT_FOUND);
+        }
+        if (onlyIfAbsent) {
+            call.reply().integer(move == Move.DONE);
+        } else {
+            call.reply().ok();
+        }
+    }
+
+    private void copy(RespCommandContext call) {
+        boolean replace = false;
+        int database = call.access().database();
+        for (int i = 3; i < call.count(); i++) {
+            if (call.is(i, "REPLACE")) {
+                replace = true;
+            } else if (call.is(i, "DB") && i + 1 < call.count()) {
+                database = RespKeyArguments.database(call.smallInteger(++i));
+            } else {
+                throw RespCommandContext.syntax();
+            }
+        }
+        transfer(call, Kind.COPY, 2, database, replace);
+    }
+
+    private void transfer(RespCommandContext call, Kind kind, int target, int database, boolean replace) {
+        if (call.same(1, target) && database == call.access().database()) {
+            throw RespCommandContext.error("source and destination objects are the same");
+        }
+        if (kind == Kind.COPY && isRoom(call)) {
+            streams.ensureRoom(call.loop().node().engine());
+        }
+        Move move = execute(call, new Order(kind, call.nameAt(1), call.nameAt(target), database, replace));
+        if (move != null) {
+            call.reply().integer(move == Move.DONE);
+        }
+    }
+
+    private static boolean isRoom(RespCommandContext call) {
+        boolean found = call.access().openRoom(call.key(1), call.length(1)) != null;
+        call.access().close();
+        return found;
+    }
+
+    /** Null if the command has to wait for the log. */
+    private @Nullable Move execute(RespCommandContext call, Order order) {
+        KeyMoveService moves = kv.moves();
+        return call.hasLogSpace(moves.logBytes(order)) ? moves.execute(order) : null;
+    }
+
+    private void expire(RespCommandContext call, ExpiryOption unit) {
+        int rule = expireRule(call);
+        long deadline = unit.anyDeadline(call, 2);
+        call.reply().integer(kv.expire(call.nameAt(1), deadline, rule).number());
+    }
+
+    private static int expireRule(RespCommandContext call) {
+        int rule = 0;
+        for (int i = 3; i < call.count(); i++) {
+            if (call.is(i, "NX")) {
+                rule |= OperationFlags.IF_ABSENT;
+            } else if (call.is(i, "XX")) {
+                rule |= OperationFlags.IF_PRESENT;
+            } else if (call.is(i, "GT")) {
+                rule |= OperationFlags.IF_LATER;
+            } else if (call.is(i, "LT")) {
+                rule |= OperationFlags.IF_EARLIER;
+            } else {
+                throw RespCommandContext.error("Unsupported option " + call.text(i));
+            }
+        }
+        boolean absent = (rule & OperationFlags.IF_ABSENT) != 0;
+        if (absent && rule != OperationFlags.IF_ABSENT) {
+            throw RespCommandContext.error("NX and XX, GT or LT options at the same time are not compatible");
+        }
+        int both = OperationFlags.IF_LATER | OperationFlags.IF_EARLIER;
+        if ((rule & both) == both) {
+            throw RespCommandContext.error("GT and LT options at the same time are not compatible");
+        }
+        return rule;
+    }
+
+    /**
+     * Replies with a deadline or the time until it, in a unit and rounded as in Redis; -1 without a deadline, -2 without a
+     * key.
+     */
+    private static void replyDeadline(RespCommandContext call, boolean remaining, int unitMillis) {
+        long deadline = RespKeyReader.deadline(call, 1);
+        if (deadline < 0) {
+            call.missed();
+        }
+        if (deadline <= 0) {
+            call.reply().integer(deadline == 0 ? -1 : -2);
+            return;
+        }
+        ShardAccessor access = call.access();
+        long millis = remaining ? Math.max(0, deadline - access.now()) : access.toWall(deadline);
+        call.reply().integer(unitMillis == 1 ? millis : millis / 1000 + (millis % 1000 + 500) / 1000);
+    }
+}

@@ -1,0 +1,133 @@
+package io.synap.server.data.kv;
+
+import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.resp.Glob;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.collection.RespCollectionScanCommand;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Commands on all keys. Confined to one event loop. */
+final class RespKeyspaceCommands {
+    private static final int SCAN_COUNT = 10;
+    /** Maximum number of keys that one SCAN visits. */
+    private static final int SCAN_COUNT_MAX = 10_000;
+
+    private final RandomGenerator random;
+
+    RespKeyspaceCommands(RandomGenerator random) {
+        this.random = random;
+    }
+
+    void register(RespCommandTable table) {
+        table.add("SCAN", RespKeyspaceCommands::scan);
+        table.add("KEYS", RespKeysCommand::execute);
+        table.add("RANDOMKEY", this::randomKey);
+    }
+
+    private static void scan(RespCommandContext call) {
+        long cursor = RespCollectionScanCommand.cursor(call.text(1));
+        int count = SCAN_COUNT;
+        @Nullable Glob match = null;
+        @Nullable String type = null;
+        for (int i = 2; i < call.count(); i += 2) {
+            if (i + 1 == call.count()) {
+                throw RespCommandContext.syntax();
+            }
+            if (call.is(i, "COUNT")) {
+                long wanted = call.integer(i + 1);
+                if (wanted < 1) {
+                    throw RespCommandContext.syntax();
+                }
+                count = (int) Math.min(SCAN_COUNT_MAX, wanted);
+            } else if (call.is(i, "MATCH")) {
+                match = new Glob(call.arguments().bytes(i + 1));
+            } else if (call.is(i, "TYPE")) {
+                type = call.text(i + 1);
+            } else {
+                throw RespCommandContext.syntax();
+            }
+        }
+        RespReplyEncoder keys = call.loop().newReply(call.reply().isResp3());
+        try {
+            KeyCollector collector = new KeyCollector(keys, call.allowed(), match, type);
+            do {
+                cursor = call.access().scan(cursor, count - collector.visited, collector, collector::room);
+            } while (cursor != 0 && collector.visited < count);
+            call.reply().array(2);
+            call.reply().bulk(Long.toUnsignedString(cursor));
+            call.reply().array(collector.taken);
+            call.reply().append(keys);
+        } catch (Throwable failed) {
+            keys.discard();
+            throw failed;
+        }
+    }
+
+    private void randomKey(RespCommandContext call) {
+        RespReplyEncoder reply = call.reply();
+        KeyCollector one = new KeyCollector(reply, ResourceAccessFilter.ALL, null, null);
+        call.access().randomEntry(random.nextLong(), one, one::room);
+        if (one.taken == 0) {
+            reply.nullBulk();
+        }
+    }
+
+    /** Writes the visited keys that match. */
+    static final class KeyCollector implements EntryVisitor {
+        private final RespReplyEncoder into;
+        private final ResourceAccessFilter allowed;
+        private final @Nullable Glob match;
+        /** Null for every type. */
+        private final @Nullable String type;
+
+        private @Nullable NativeByteString roomName;
+        private int visited;
+        private int taken;
+
+        KeyCollector(RespReplyEncoder into, ResourceAccessFilter allowed, @Nullable Glob match, @Nullable String type) {
+            this.allowed = allowed;
+            this.into = into;
+            this.match = match;
+            this.type = type;
+        }
+
+        @Override
+        public void entry(long entry) {
+            visit(
+                    KeyValueEntry.key(entry),
+                    KeyValueEntry.keyLength(entry),
+                    KeyValueEntry.type(entry).text());
+        }
+
+        void room(StreamRoom room) {
+            NativeByteString name = roomName == null ? new NativeByteString() : roomName;
+            roomName = name.set(room.name());
+            visit(name.address(), name.length(), "stream");
+        }
+
+        private void visit(long key, int length, String itsType) {
+            visited++;
+            if ((type == null || type.equalsIgnoreCase(itsType))
+                    && (match == null || match.matches(key, length))
+                    && allowed.contains(key, length)) {
+                taken++;
+                into.bulk(key, length);
+            }
+        }
+
+        int visited() {
+            return visited;
+        }
+
+        int taken() {
+            return taken;
+        }
+    }
+}

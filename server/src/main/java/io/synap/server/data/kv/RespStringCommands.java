@@ -1,0 +1,201 @@
+package io.synap.server.data.kv;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SlicedCommandProgress;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+
+/** Commands that read and change values, except SET. Confined to one event loop. */
+final class RespStringCommands {
+    /** Maximum number of keys that MGET reads at the same moment, since it locks their shards. */
+    private static final int ATOMIC_KEYS_MAX = 1024;
+
+    private final KvService kv;
+    private final OldValueReplyWriter result;
+
+    RespStringCommands(RespReplyEncoder reply, KvService kv) {
+        this.kv = kv;
+        this.result = new OldValueReplyWriter(reply);
+    }
+
+    void register(RespCommandTable table) {
+        table.add("GET", RespStringCommands::get);
+        table.add("MGET", RespStringCommands::getAll);
+        table.add("MSET", call -> setAll(call, false));
+        table.add("MSETNX", call -> setAll(call, true));
+        table.add("APPEND", this::append);
+        table.add("STRLEN", RespStringCommands::strlen);
+        table.add("GETRANGE", RespStringCommands::getRange);
+        table.add("SUBSTR", RespStringCommands::getRange);
+        table.add("SETRANGE", this::setRange);
+        table.add("INCR", call -> increment(call, 1));
+        table.add("DECR", call -> increment(call, -1));
+        table.add("INCRBY", call -> increment(call, call.integer(2)));
+        table.add("DECRBY", this::decrementBy);
+        table.add("INCRBYFLOAT", this::incrementFloat);
+    }
+
+    private static void get(RespCommandContext call) {
+        if (!RespKeyReader.value(call, 1, call.reply())) {
+            call.missed();
+            call.reply().nullBulk();
+        }
+    }
+
+    private static void strlen(RespCommandContext call) {
+        int length = RespKeyReader.valueLength(call, 1);
+        if (length < 0) {
+            call.missed();
+        }
+        call.reply().integer(Math.max(0, length));
+    }
+
+    private static void getAll(RespCommandContext call) {
+        int keys = call.count() - 1;
+        if (keys > ATOMIC_KEYS_MAX) {
+            getMany(call);
+            return;
+        }
+        call.reply().array(keys);
+        long shards = 0;
+        for (int i = 1; i <= keys; i++) {
+            shards |= 1L << HashSlots.shardOf(call.key(i), call.length(i));
+        }
+        ShardAccessor access = call.access();
+        access.lock(shards);
+        try {
+            for (int i = 1; i <= keys; i++) {
+                valueOrNull(call, i, access.findLocked(call.key(i), call.length(i)), call.reply());
+            }
+        } finally {
+            access.unlock(shards);
+        }
+    }
+
+    private static void getMany(RespCommandContext call) {
+        SlicedCommandProgress progress = call.progress();
+        RespReplyEncoder values = progress.gathered(call);
+        while (progress.next() < call.count()) {
+            if (call.isSliceOver(1)) {
+                return;
+            }
+            int argument = progress.next();
+            long entry = call.access().openEntry(call.key(argument), call.length(argument));
+            try {
+                valueOrNull(call, argument, entry, values);
+            } finally {
+                call.access().close();
+            }
+            progress.addResults(1);
+        }
+        call.reply().array(call.count() - 1);
+        call.reply().append(values);
+    }
+
+    /** MGET answers null for a key of another type. */
+    private static void valueOrNull(RespCommandContext call, int argument, long entry, RespReplyEncoder reply) {
+        long key = call.key(argument);
+        int length = call.length(argument);
+        if (entry == 0) {
+            call.access().missed(key, length);
+        }
+        if (entry == 0 || !KeyValueEntry.isString(entry)) {
+            reply.nullBulk();
+        } else {
+            reply.value(entry, call.access().shard(HashSlots.shardOf(key, length)));
+        }
+    }
+
+    private void setAll(RespCommandContext call, boolean onlyIfAllAbsent) {
+        if (call.count() % 2 == 0) {
+            throw call.arity();
+        }
+        kv.beginSetAll();
+        for (int i = 1; i < call.count(); i += 2) {
+            kv.addToSetAll(call.nameAt(i), call.argument(i + 1), 0);
+        }
+        boolean done = kv.setAll(onlyIfAllAbsent);
+        if (onlyIfAllAbsent) {
+            call.reply().integer(done);
+        } else {
+            call.reply().ok();
+        }
+    }
+
+    private void append(RespCommandContext call) {
+        number(call, kv.append(call.nameAt(1), call.argument(2)));
+    }
+
+    private static void getRange(RespCommandContext call) {
+        long start = call.integer(2);
+        long end = call.integer(3);
+        ShardAccessor access = call.access();
+        long entry = access.openEntry(call.key(1), call.length(1), ValueType.STRING);
+        try {
+            if (entry == 0) {
+                access.missed(call.key(1), call.length(1));
+                call.missed();
+            }
+            long total = entry == 0 ? 0 : KeyValueEntry.valueLength(entry);
+            if (start < 0 && end < 0 && start > end) {
+                call.reply().bulk("");
+                return;
+            }
+            long from = Math.max(0, start < 0 ? total + start : start);
+            long to = Math.min(total - 1, Math.max(0, end < 0 ? total + end : end));
+            if (from > to || total == 0) {
+                call.reply().bulk("");
+            } else {
+                call.reply().range(entry, access.openShard(), (int) from, (int) (to - from + 1));
+            }
+        } finally {
+            access.close();
+        }
+    }
+
+    private void setRange(RespCommandContext call) {
+        long offset = call.integer(2);
+        if (offset < 0) {
+            throw new SynapException(ErrorCode.OFFSET_OUT_OF_RANGE);
+        }
+        long grows = call.length(3) == 0 ? 0 : Math.min(offset, Integer.MAX_VALUE);
+        if (!call.hasLogSpace(call.length(1) + grows + call.length(3))) {
+            return;
+        }
+        number(call, kv.setRange(call.nameAt(1), offset, call.argument(3)));
+    }
+
+    private void increment(RespCommandContext call, long delta) {
+        number(call, kv.increment(call.nameAt(1), delta));
+    }
+
+    private void decrementBy(RespCommandContext call) {
+        long delta = call.integer(2);
+        if (delta == Long.MIN_VALUE) {
+            throw RespCommandContext.error("decrement would overflow");
+        }
+        increment(call, -delta);
+    }
+
+    private static void number(RespCommandContext call, OperationOutcome outcome) {
+        if (!call.rejected(outcome)) {
+            call.reply().integer(outcome.number());
+        }
+    }
+
+    private void incrementFloat(RespCommandContext call) {
+        int shard = HashSlots.shardOf(call.key(1), call.length(1));
+        OldValueReplyWriter sink = result.in(call.loop().node().engine().shard(shard));
+        OperationOutcome outcome = kv.incrementFloat(call.nameAt(1), call.argument(2), sink);
+        if (!call.rejected(outcome)) {
+            sink.finish();
+        }
+    }
+}

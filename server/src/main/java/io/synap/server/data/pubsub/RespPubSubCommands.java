@@ -1,0 +1,213 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.Glob;
+import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespConnection;
+import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.RespPushBuffer;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+
+/** Commands that publish, subscribe and describe channels. Confined to one event loop. */
+public final class RespPubSubCommands implements RespPushBuffer.Factory {
+
+    private static final int MESSAGE_OVERHEAD_BYTES = 256;
+
+    private final PubSubService hub;
+    private final RespEventLoop loop;
+    private final PubSubDispatcher dispatcher;
+    private final RespPushEncoder encoder = new RespPushEncoder();
+    private final RespCommandHandler publishEvent;
+    /** The number of messages that wait for the log. */
+    private int unsent;
+
+    /** @param publishEvent executes {@code SPUBLISH room event data} */
+    public RespPubSubCommands(RespEventLoop loop, PubSubService hub, RespCommandHandler publishEvent) {
+        this.hub = hub;
+        this.loop = loop;
+        this.dispatcher = hub.loop(loop.eventLoop());
+        this.publishEvent = publishEvent;
+    }
+
+    @Override
+    public RespPushBuffer create(RespConnection connection) {
+        return new RespPubSubSubscriber(connection, hub, encoder);
+    }
+
+    @Override
+    public void trim() {
+        encoder.clear();
+    }
+
+    /** Adds the numbers of channels and patterns to the stats section of INFO. */
+    public void describe(Map<String, Object> lines) {
+        lines.put("pubsub_channels", hub.channelCount(false));
+        lines.put("pubsub_patterns", hub.patternCount());
+        lines.put("pubsubshard_channels", hub.channelCount(true));
+    }
+
+    public void register(RespCommandTable table) {
+        loop.pushBuffers(this);
+        table.add("SUBSCRIBE", call -> subscribe(call, ChannelPattern::channel));
+        table.add("PSUBSCRIBE", call -> subscribe(call, ChannelPattern::glob));
+        table.add("SSUBSCRIBE", call -> subscribe(call, ChannelPattern::shardChannel));
+        table.add("UNSUBSCRIBE", call -> unsubscribe(call, ChannelPattern.Kind.CHANNEL, ChannelPattern::channel));
+        table.add("PUNSUBSCRIBE", call -> unsubscribe(call, ChannelPattern.Kind.GLOB, ChannelPattern::glob));
+        table.add(
+                "SUNSUBSCRIBE",
+                call -> unsubscribe(call, ChannelPattern.Kind.SHARD_CHANNEL, ChannelPattern::shardChannel));
+        table.add("PUBLISH", call -> publish(call, false));
+        table.add("SPUBLISH", this::publishToShard);
+        SubcommandDispatcher reports = new SubcommandDispatcher("PUBSUB");
+        reports.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
+            channels(call, false);
+        });
+        reports.add(
+                "NUMPAT",
+                2,
+                "Return the number of subscribed patterns.",
+                call -> call.reply().integer(hub.patternCount()));
+        reports.add("NUMSUB", -2, "Return the numbers of subscribers of channels, without patterns.", call -> {
+            subscribers(call, false);
+        });
+        reports.add("SHARDCHANNELS", -2, "Return the shard channels with subscribers that match a glob.", call -> {
+            channels(call, true);
+        });
+        reports.add("SHARDNUMSUB", -2, "Return the numbers of subscribers of shard channels.", call -> {
+            subscribers(call, true);
+        });
+        table.add("PUBSUB", reports);
+    }
+
+    /** SPUBLISH channel message, or SPUBLISH room event data. */
+    private void publishToShard(RespCommandContext call) {
+        if (call.count() == 3) {
+            publish(call, true);
+        } else {
+            publishEvent.execute(call);
+        }
+    }
+
+    private static ChannelPattern argument(
+            RespCommandContext call, int index, Function<byte[], ChannelPattern> reading) {
+        return reading.apply(RawMemory.toArray(call.address(index), call.length(index)));
+    }
+
+    private static void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> reading) {
+        RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
+        for (int i = 1; i < call.count(); i++) {
+            call.allowed().requirePattern(call.arguments().bytes(i));
+        }
+        for (int i = 1; i < call.count(); i++) {
+            ChannelPattern pattern = argument(call, i, reading);
+            own.add(pattern);
+            confirm(call, own, pattern);
+        }
+    }
+
+    private static void unsubscribe(
+            RespCommandContext call, ChannelPattern.Kind kind, Function<byte[], ChannelPattern> reading) {
+        RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
+        for (int i = 1; i < call.count(); i++) {
+            ChannelPattern pattern = argument(call, i, reading);
+            own.remove(pattern);
+            confirm(call, own, pattern);
+        }
+        if (call.count() > 1) {
+            return;
+        }
+        List<ChannelPattern> all = own.all(kind);
+        for (ChannelPattern each : all) {
+            own.remove(each);
+            confirm(call, own, each);
+        }
+        if (all.isEmpty()) {
+            call.reply().push(3);
+            call.reply().bulk(call.name());
+            call.reply().nullBulk();
+            call.reply().integer(own.count(kind));
+            call.reply().mark();
+        }
+    }
+
+    /** Confirms a change. The client receives this even if it has turned replies off, or if an error follows. */
+    private static void confirm(RespCommandContext call, RespPubSubSubscriber own, ChannelPattern pattern) {
+        RespReplyEncoder reply = call.reply();
+        reply.push(3);
+        reply.bulk(call.name());
+        reply.bulk(pattern.bytes());
+        reply.integer(own.count(pattern.kind()));
+        reply.mark();
+    }
+
+    private void publish(RespCommandContext call, boolean sharded) {
+        call.allowed().require(call.argument(1));
+        if (unsent > 0 || call.access().isInTransaction()) {
+            publishLater(call, sharded);
+            return;
+        }
+        int receivers = dispatcher.publish(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
+        // As in Redis, a client that publishes to itself receives the message before the reply.
+        call.connection().appendMessages(call.reply());
+        call.reply().integer(receivers);
+    }
+
+    /**
+     * A subscriber must not learn of a shard transaction before its record is safe. Later messages keep their order.
+     */
+    private void publishLater(RespCommandContext call, boolean sharded) {
+        long bytes = MESSAGE_OVERHEAD_BYTES + call.arguments().bytesFrom(1);
+        PubSubDispatcher.Prepared message =
+                dispatcher.prepare(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
+        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
+        if (!memory.takeMore(bytes)) {
+            throw memory.exhausted();
+        }
+        LongConsumer send = position -> {
+            unsent++;
+            loop.onceSynced(position, () -> {
+                unsent--;
+                memory.release(bytes);
+                message.send().run();
+            });
+        };
+        if (call.access().isInTransaction()) {
+            call.access().afterCommit(send);
+        } else {
+            send.accept(0);
+        }
+        call.reply().integer(message.receivers());
+    }
+
+    private void channels(RespCommandContext call, boolean sharded) {
+        if (call.count() > 3) {
+            throw SubcommandDispatcher.wrongArguments(call, "PUBSUB");
+        }
+        Glob glob = call.count() == 3 ? new Glob(call.arguments().bytes(2)) : null;
+        List<byte[]> found = hub.channels(glob, sharded);
+        NativeByteString text = new NativeByteString();
+        found.removeIf(channel -> !call.allowed().contains(text.set(channel)));
+        call.reply().array(found.size());
+        found.forEach(call.reply()::bulk);
+    }
+
+    private void subscribers(RespCommandContext call, boolean sharded) {
+        RespReplyEncoder reply = call.reply();
+        reply.array(2 * (call.count() - 2));
+        for (int i = 2; i < call.count(); i++) {
+            call.allowed().require(call.argument(i));
+            byte[] channel = call.arguments().bytes(i);
+            reply.bulk(channel);
+            reply.integer(hub.subscriptions(channel, sharded));
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.synap.server.data.queue;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.QueueCodec;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commands that ack, nack or reject deliveries, or extend their leases. Confined to one event loop. The reply to one
+ * receipt is 1 or an error; the reply to several receipts is an array of those.
+ */
+final class RespQueueAckCommands {
+    private final QueueService queues;
+    private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
+
+    // The options of the current command.
+    private int end;
+    private long delayMillis;
+    private @Nullable NativeRange error;
+
+    RespQueueAckCommands(QueueService queues) {
+        this.queues = queues;
+    }
+
+    void register(RespCommandTable table) {
+        table.add("QACK", this::ack);
+        table.add("QNACK", this::nack);
+        table.add("QREJECT", this::reject);
+        table.add("QEXTEND", this::extend);
+    }
+
+    private void ack(RespCommandContext call) {
+        queues.beginAck(call.nameAt(1));
+        settle(call, 2, call.count());
+    }
+
+    private void nack(RespCommandContext call) {
+        if (call.count() == 4 && call.is(3, "FALSE")) {
+            // In the hivellm/synap-compatible API this argument tells whether the message returns to the queue.
+            queues.beginReject(call.nameAt(1), null);
+            settle(call, 2, 3);
+            return;
+        }
+        parse(call, true);
+        queues.beginNack(call.nameAt(1), delayMillis, error);
+        settle(call, 2, end);
+    }
+
+    private void reject(RespCommandContext call) {
+        parse(call, false);
+        queues.beginReject(call.nameAt(1), error);
+        settle(call, 2, end);
+    }
+
+    private void extend(RespCommandContext call) {
+        queues.beginExtend(call.nameAt(1), call.integer(2));
+        settle(call, 3, call.count());
+    }
+
+    /** Finds the end of the receipts and reads the options after them. */
+    private void parse(RespCommandContext call, boolean mayDelay) {
+        delayMillis = 0;
+        error = null;
+        end = 2;
+        while (end < call.count() && call.beginsWithDigit(end)) {
+            end++;
+        }
+        if (end == 2) {
+            throw RespCommandContext.syntax();
+        }
+        for (int i = end; i < call.count(); i++) {
+            boolean more = i + 1 < call.count();
+            if (mayDelay && call.count() == 4 && call.is(i, "TRUE")) {
+                delayMillis = QueueCodec.BEHIND;
+            } else if (mayDelay && call.is(i, "BACKOFF")) {
+                delayMillis = QueueCodec.BACKOFF;
+            } else if (mayDelay && call.is(i, "RELEASE")) {
+                delayMillis = QueueCodec.RELEASE;
+            } else if (mayDelay && call.is(i, "DELAY") && more) {
+                delayMillis = call.integer(++i);
+                if (delayMillis < 0) {
+                    throw RespCommandContext.error("DELAY is negative");
+                }
+            } else if (call.is(i, "ERROR") && more) {
+                error = call.argument(++i);
+            } else {
+                throw RespCommandContext.syntax();
+            }
+        }
+    }
+
+    private void settle(RespCommandContext call, int from, int to) {
+        for (int i = from; i < to; i++) {
+            receipt.parse(call.argument(i));
+            queues.addDelivery(receipt.id(), receipt.delivery());
+        }
+        reply(call, queues.settle());
+    }
+
+    /** Writes 1 or an error for each item, in an array if there are several. */
+    static void reply(RespCommandContext call, OperationOutcome outcome) {
+        if (call.rejected(outcome)) {
+            return;
+        }
+        RespReplyEncoder reply = call.reply();
+        if (outcome.count() > 1) {
+            reply.array(outcome.count());
+        }
+        for (int i = 0; i < outcome.count(); i++) {
+            ErrorCode refused = outcome.itemError(i);
+            if (refused == null) {
+                reply.integer(1);
+            } else {
+                reply.error(refused);
+            }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.synap.server.data.queue;
+
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespEventLoop;
+
+/** Registers the RESP handlers for queues. Stateless. */
+public final class RespQueueFamily {
+    /** No message is added to a reply with this size. */
+    private static final long RECEIVE_BYTES = 8L << 20;
+
+    private RespQueueFamily() {}
+
+    /** Creates the handlers for one event loop. */
+    public static void register(RespEventLoop loop, QueueLimits limits) {
+        RespCommandTable table = loop.commands().decorated(RespQueueFamily::authorized);
+        QueueService queues = new QueueService(loop.access(), limits);
+        QueueBatchReceiver receiver = new QueueBatchReceiver(queues, RECEIVE_BYTES, limits.messageBytesMax());
+        new RespQueueAdminCommands(queues).register(table);
+        new RespQueuePublishCommands(queues).register(table);
+        new RespQueueReceiveCommand(receiver).register(table);
+        new RespQueueAckCommands(queues).register(table);
+        new RespQueueDeadLetterCommands(queues, receiver.messages()).register(table);
+    }
+
+    /** Adds the permission check for internal queues to the handler of a write. */
+    private static RespCommandHandler authorized(CommandSpec spec, RespCommandHandler handler) {
+        if (spec.domain() != PermissionDomain.QUEUE || !spec.writes()) {
+            return handler;
+        }
+        return call -> {
+            call.allowed().requireQueue(call.access(), call.nameAt(1));
+            handler.execute(call);
+        };
+    }
+}

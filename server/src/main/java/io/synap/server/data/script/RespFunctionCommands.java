@@ -1,0 +1,294 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.rdb.RdbDumpPayload;
+import io.synap.protocol.rdb.RdbException;
+import io.synap.protocol.resp.Glob;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandEntry;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** FCALL, FCALL_RO and FUNCTION. Confined to one event loop. */
+final class RespFunctionCommands {
+    private static final int NAME_BYTES_MAX = 1025;
+    private static final long RESTORE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+
+    private final SharedScriptState scripts;
+    private final FunctionLibraryStore libraries;
+    private final ScriptRunner runner;
+
+    RespFunctionCommands(SharedScriptState scripts, ScriptRunner runner) {
+        this.scripts = scripts;
+        this.libraries = scripts.libraries();
+        this.runner = runner;
+    }
+
+    void register(RespCommandTable table) {
+        table.add("FCALL", ScriptRunner.checked(call -> run(call, false)));
+        table.add("FCALL_RO", ScriptRunner.checked(call -> run(call, true)));
+        table.add(
+                "FUNCTION",
+                new SubcommandDispatcher("FUNCTION")
+                        .add("LOAD", -3, "Store a library; with REPLACE also if it exists.", changing(this::load))
+                        .add("DELETE", 3, "Remove a library.", changing(this::delete))
+                        .add("FLUSH", -2, "Remove all libraries.", changing(this::flush))
+                        .add(
+                                "RESTORE",
+                                -3,
+                                "Store the libraries of a payload, with APPEND, REPLACE or FLUSH.",
+                                changing(this::restore))
+                        .add("DUMP", 2, "Return all libraries as a payload.", this::dump)
+                        .add(
+                                "LIST",
+                                -2,
+                                "Describe the libraries; the options are LIBRARYNAME and WITHCODE.",
+                                this::list)
+                        .add("STATS", 2, "Describe the oldest long function, and count the libraries.", this::stats)
+                        .add(
+                                "KILL",
+                                2,
+                                "Stop the long functions that have not written.",
+                                call -> scripts.kill(call, true)));
+    }
+
+    private void run(RespCommandContext call, boolean readsOnly) {
+        FunctionLibraryStore.Found found = libraries.find(call.arguments().latin1(1, NAME_BYTES_MAX));
+        if (found == null) {
+            throw RespCommandContext.error("Function not found");
+        }
+        long count = call.integerOr(2, Long.MIN_VALUE);
+        if (count == Long.MIN_VALUE) {
+            throw RespCommandContext.error("Bad number of keys provided");
+        }
+        FunctionLibrary.Function function = found.function();
+        runner.run(
+                call,
+                found.library().script(),
+                function.name(),
+                function.flags(),
+                ScriptRunner.keys(call, count),
+                readsOnly);
+    }
+
+    /** Functions run with the rights of their callers, so only an administrator may change them. */
+    private static RespCommandHandler changing(RespCommandHandler handler) {
+        return call -> {
+            call.allowed().rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
+            if (call.access().isInTransaction()) {
+                throw RespCommandEntry.notAllowedInTransaction();
+            }
+            call.access().ensureServing();
+            handler.execute(call);
+        };
+    }
+
+    private void load(RespCommandContext call) {
+        for (int i = 2; i < call.count() - 1; i++) {
+            if (!call.is(i, "REPLACE")) {
+                throw RespCommandContext.error(
+                        "Unknown option given: " + RespCommandTable.cText(call.arguments(), i, NAME_BYTES_MAX));
+            }
+        }
+        boolean replaces = call.count() > 3;
+        FunctionLibrary library = FunctionLibrary.of(
+                RespScriptCommands.code(call, call.count() - 1), runner.interpreter(), scripts.limits());
+        change(call, reply -> reply.bulk(library.name()), all -> {
+            if (displaces(all, library) && !replaces) {
+                throw RespCommandContext.error("Library '" + library.name() + "' already exists");
+            }
+        });
+    }
+
+    /**
+     * Adds a library, and returns whether its name was taken. Cluster clients of Redis send each change to the leaders of all groups, so
+     * changes of shared libraries are idempotent.
+     */
+    private boolean displaces(Map<String, FunctionLibrary> all, FunctionLibrary library) {
+        FunctionLibrary before = all.put(library.name(), library);
+        return before != null && !(libraries.isShared() && before.hasCodeOf(library));
+    }
+
+    private void delete(RespCommandContext call) {
+        String name = call.arguments().latin1(2, LuaScript.BYTES_MAX);
+        change(call, RespReplyEncoder::ok, all -> {
+            if (all.remove(name) == null && !libraries.isShared()) {
+                throw RespCommandContext.error("Library not found");
+            }
+        });
+    }
+
+    private void flush(RespCommandContext call) {
+        if (call.count() > 3) {
+            throw SubcommandDispatcher.wrongArguments(call, "FUNCTION");
+        }
+        if (!RespScriptCommands.hasFlushMode(call)) {
+            throw RespCommandContext.error("FUNCTION FLUSH only supports SYNC|ASYNC option");
+        }
+        change(call, RespReplyEncoder::ok, Map::clear);
+    }
+
+    private void restore(RespCommandContext call) {
+        if (call.count() > 4) {
+            throw SubcommandDispatcher.wrongArguments(call, "FUNCTION");
+        }
+        boolean flushes = call.count() == 4 && call.is(3, "FLUSH");
+        boolean replaces = call.count() == 4 && call.is(3, "REPLACE");
+        if (call.count() == 4 && !flushes && !replaces && !call.is(3, "APPEND")) {
+            throw RespCommandContext.error(
+                    "Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
+        }
+        List<FunctionLibrary> restored = read(call.arguments().bytes(2));
+        change(call, RespReplyEncoder::ok, all -> {
+            if (flushes) {
+                all.clear();
+            }
+            for (FunctionLibrary library : restored) {
+                if (displaces(all, library) && !replaces) {
+                    throw RespCommandContext.error("Library " + library.name() + " already exists");
+                }
+            }
+        });
+    }
+
+    private List<FunctionLibrary> read(byte[] payload) {
+        if (!RdbDumpPayload.isIntact(ByteBuffer.wrap(payload))) {
+            throw RespCommandContext.error("DUMP payload version or checksum are wrong");
+        }
+        List<FunctionLibrary> restored = new ArrayList<>();
+        long began = System.nanoTime();
+        try {
+            for (byte[] code : RdbDumpPayload.libraries(payload, FunctionLibraryStore.BYTES_MAX)) {
+                if (System.nanoTime() - began > RESTORE_NANOS_MAX) {
+                    throw RespCommandContext.error("the libraries take too long to load; load them one by one");
+                }
+                restored.add(FunctionLibrary.of(code, runner.interpreter(), scripts.limits()));
+            }
+        } catch (RdbException wrong) {
+            throw RespCommandContext.error(String.valueOf(wrong.getMessage()));
+        }
+        return restored;
+    }
+
+    private void change(
+            RespCommandContext call, Consumer<RespReplyEncoder> answer, Consumer<Map<String, FunctionLibrary>> change) {
+        CompletionStage<?> done = libraries.change(call.arguments().bytesFrom(0), change);
+        call.caller().suspend().completeAfter(done, (reply, _) -> answer.accept(reply));
+    }
+
+    /** The code of a library can contain secrets, and only an administrator can have loaded it. */
+    private static void requireCodeAccess(RespCommandContext call) {
+        call.allowed().rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
+    }
+
+    private void dump(RespCommandContext call) {
+        requireCodeAccess(call);
+        call.reply()
+                .bulk(RdbDumpPayload.ofLibraries(libraries.all().values().stream()
+                        .map(library -> library.script().code())
+                        .toList()));
+    }
+
+    private void list(RespCommandContext call) {
+        boolean withCode = false;
+        Glob pattern = null;
+        int at = 2;
+        while (at < call.count()) {
+            if (!withCode && call.is(at, "WITHCODE")) {
+                requireCodeAccess(call);
+                withCode = true;
+            } else if (pattern != null || !call.is(at, "LIBRARYNAME")) {
+                throw RespCommandContext.error(
+                        "Unknown argument " + RespCommandTable.cText(call.arguments(), at, NAME_BYTES_MAX));
+            } else if (++at == call.count()) {
+                throw RespCommandContext.error("library name argument was not given");
+            } else {
+                pattern = new Glob(call.arguments()
+                        .latin1(at, NAME_BYTES_MAX)
+                        .toLowerCase(Locale.ROOT)
+                        .getBytes(StandardCharsets.ISO_8859_1));
+            }
+            at++;
+        }
+        Glob wanted = pattern;
+        List<FunctionLibrary> found = libraries.all().values().stream()
+                .filter(library ->
+                        wanted == null || wanted.matches(library.name().toLowerCase(Locale.ROOT)))
+                .toList();
+        call.reply().array(found.size());
+        for (FunctionLibrary library : found) {
+            describe(call.reply(), library, withCode);
+        }
+    }
+
+    private static void describe(RespReplyEncoder reply, FunctionLibrary library, boolean withCode) {
+        reply.map(withCode ? 4 : 3);
+        reply.field("library_name", library.name());
+        reply.field("engine", "LUA");
+        reply.bulk("functions");
+        reply.array(library.functions().size());
+        for (FunctionLibrary.Function function : library.functions()) {
+            reply.map(3);
+            reply.field("name", function.name());
+            reply.bulk("description");
+            if (function.description() == null) {
+                reply.nullBulk();
+            } else {
+                reply.bulk(function.description().getBytes(StandardCharsets.ISO_8859_1));
+            }
+            reply.bulk("flags");
+            reply.set(function.flags().size());
+            function.flags().forEach(flag -> reply.simple(flag.text()));
+        }
+        if (withCode) {
+            reply.bulk("library_code");
+            reply.bulk(library.script().code());
+        }
+    }
+
+    private void stats(RespCommandContext call) {
+        RespReplyEncoder reply = call.reply();
+        LongRunningScript running = scripts.job(true);
+        reply.map(2);
+        reply.bulk("running_script");
+        if (running == null) {
+            reply.nullBulk();
+        } else {
+
+            // The arguments are data of another client.
+            int shown = call.allowed().rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)
+                    ? running.arguments().size()
+                    : 2;
+            reply.map(3);
+            reply.field("name", running.function());
+            reply.bulk("command");
+            reply.array(shown);
+            for (int i = 0; i < shown; i++) {
+                reply.bulk(running.arguments().get(i));
+            }
+            reply.field("duration_ms", running.millis());
+        }
+        Collection<FunctionLibrary> all = libraries.all().values();
+        reply.bulk("engines");
+        reply.map(1);
+        reply.bulk("LUA");
+        reply.map(2);
+        reply.field("libraries_count", all.size());
+        reply.field(
+                "functions_count",
+                all.stream().mapToInt(library -> library.functions().size()).sum());
+    }
+}

@@ -1,0 +1,97 @@
+package io.synap.server.data.script;
+
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+
+/** EVAL, EVALSHA, their forms that only read, and SCRIPT. Confined to one event loop. */
+final class RespScriptCommands {
+    private final SharedScriptState scripts;
+    private final ScriptRunner runner;
+    private final ScriptCache.Recent recent;
+
+    RespScriptCommands(SharedScriptState scripts, ScriptRunner runner) {
+        this.scripts = scripts;
+        this.runner = runner;
+        this.recent = scripts.cache().new Recent();
+    }
+
+    void register(RespCommandTable table) {
+        table.add("EVAL", ScriptRunner.checked(call -> eval(call, false)));
+        table.add("EVAL_RO", ScriptRunner.checked(call -> eval(call, true)));
+        table.add("EVALSHA", ScriptRunner.checked(call -> evalDigest(call, false)));
+        table.add("EVALSHA_RO", ScriptRunner.checked(call -> evalDigest(call, true)));
+        table.add(
+                "SCRIPT",
+                new SubcommandDispatcher("SCRIPT")
+                        .add(
+                                "LOAD",
+                                3,
+                                "Cache a script without running it, and return its digest.",
+                                call -> call.reply().bulk(load(call, 2, true).digest()))
+                        .add("EXISTS", -3, "Return for each digest whether its script is cached.", this::exists)
+                        .add("FLUSH", -2, "Remove all scripts from the cache.", this::flush)
+                        .add(
+                                "KILL",
+                                2,
+                                "Stop the long script if it has not written.",
+                                call -> scripts.kill(call, false)));
+    }
+
+    private void eval(RespCommandContext call, boolean readsOnly) {
+        int keys = ScriptRunner.keys(call, call.integer(2));
+        LuaScript script = recent.withCode(call.address(1), call.length(1));
+        if (script == null) {
+            script = load(call, 1, false);
+            recent.note(call.address(1), script);
+        }
+        runner.run(call, script, "", script.flags(), keys, readsOnly);
+    }
+
+    private void evalDigest(RespCommandContext call, boolean readsOnly) {
+        int keys = call.length(1) == ScriptCache.DIGEST_BYTES ? ScriptRunner.keys(call, call.integer(2)) : 0;
+        LuaScript script = recent.withDigest(call.address(1), call.length(1));
+        if (script == null) {
+            call.reply().error("NOSCRIPT No matching script. Please use EVAL.");
+        } else {
+            runner.run(call, script, "", script.flags(), keys, readsOnly);
+        }
+    }
+
+    private LuaScript load(RespCommandContext call, int index, boolean isKept) {
+        LuaScript script = LuaScript.of(code(call, index));
+        if (scripts.cache().find(script.digest()) == null) {
+            runner.interpreter().compile(script, scripts.limits());
+        }
+        return scripts.cache().add(script, isKept);
+    }
+
+    static byte[] code(RespCommandContext call, int index) {
+        if (call.length(index) > LuaScript.BYTES_MAX) {
+            throw RespCommandContext.error("a script or library can have at most " + LuaScript.BYTES_MAX + " bytes");
+        }
+        return call.arguments().bytes(index);
+    }
+
+    private void exists(RespCommandContext call) {
+        call.reply().array(call.count() - 2);
+        for (int i = 2; i < call.count(); i++) {
+            call.reply().integer(recent.withDigest(call.address(i), call.length(i)) != null);
+        }
+    }
+
+    private void flush(RespCommandContext call) {
+        call.allowed().rights().requireAll(PermissionDomain.KV, Permission.WRITE);
+        if (!hasFlushMode(call)) {
+            throw RespCommandContext.error("SCRIPT FLUSH only support SYNC|ASYNC option");
+        }
+        scripts.cache().clear();
+        call.reply().ok();
+    }
+
+    static boolean hasFlushMode(RespCommandContext call) {
+        return call.count() == 2 || (call.count() == 3 && (call.is(2, "SYNC") || call.is(2, "ASYNC")));
+    }
+}

@@ -1,0 +1,155 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.command.CommandFlag;
+import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.transport.resp.CrossSlotCheck;
+import io.synap.server.transport.resp.RespCaller;
+import io.synap.server.transport.resp.RespClientState;
+import io.synap.server.transport.resp.RespCommandEntry;
+import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.key.RespKeyArguments;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Executes the commands of one script in its shard transaction. Confined to one event loop, which reuses it. */
+final class ScriptCommandExecutor implements ScriptCommandHost {
+
+    private static final String NOT_LOCAL = "ERR Script attempted to access a non local key in a cluster node";
+
+    /** Redis refuses them in scripts. The catalogue has no flags for commands with subcommands. */
+    private static final Set<String> REFUSED =
+            Set.of("client", "config", "script", "function", "monitor", "wait", "waitaof");
+
+    private final RespEventLoop loop;
+    private final ShardAccessor access;
+    private final ScriptOutputBuffer own = new ScriptOutputBuffer();
+
+    private final ScriptExecutionControl control;
+
+    private @Nullable RespCaller caller;
+
+    private boolean readsOnly;
+    private boolean hasWritten;
+
+    private boolean hasOneSlot;
+
+    private int slot;
+    private int database;
+
+    ScriptCommandExecutor(RespEventLoop loop, ScriptExecutionControl control) {
+        this.control = control;
+        this.loop = loop;
+        this.access = loop.access();
+    }
+
+    /**
+     * @param slotOfKeys that of the declared keys
+     * @param oneSlot whether all commands of the script must use one slot
+     */
+    void begin(RespCaller from, boolean mayOnlyRead, int slotOfKeys, boolean oneSlot) {
+        slot = slotOfKeys;
+        hasOneSlot = oneSlot;
+        caller = from;
+        readsOnly = mayOnlyRead;
+        hasWritten = false;
+        database = from.client().database();
+    }
+
+    private RespCaller caller() {
+        return Objects.requireNonNull(caller);
+    }
+
+    @Override
+    public long call(RespArguments arguments, boolean resp3) {
+        RespCommandEntry command = loop.commands().find(arguments);
+        if (command == null) {
+            return error("ERR Unknown Redis command called from script");
+        }
+        if (!command.accepts(arguments.count())) {
+            return error("ERR Wrong number of args calling Redis command from script");
+        }
+        if (command.spec().has(CommandFlag.NOSCRIPT)
+                || (!command.spec().keys().any() && REFUSED.contains(command.lowerName()))) {
+            return error("ERR This Redis command is not allowed from script");
+        }
+        boolean writes = command.writes() || command.publishes();
+        if (writes && readsOnly) {
+            return error("ERR Write commands are not allowed from read-only scripts.");
+        }
+        if (caller().client().isClusterAware()) {
+            int used = CrossSlotCheck.of(command, arguments);
+            if (used == CrossSlotCheck.SEVERAL) {
+                return error(NOT_LOCAL);
+            }
+            if (hasOneSlot && CrossSlotCheck.both(slot, used) == CrossSlotCheck.SEVERAL) {
+                return error("ERR Script attempted to access keys that do not hash to the same slot");
+            }
+            slot = CrossSlotCheck.both(slot, used);
+        }
+        if (writes && !hasWritten && !control.beginWriting()) {
+            return error("ERR the script was stopped");
+        }
+        hasWritten |= writes;
+        long reply = capture(command, arguments, resp3);
+        return RawMemory.getByte(reply) == '-' ? reworded(reply) : reply;
+    }
+
+    /** SELECT applies only to the script. */
+    private long capture(RespCommandEntry command, RespArguments arguments, boolean resp3) {
+        RespClientState client = caller().client();
+        int outside = client.database();
+        client.select(database);
+        control.inCommand(true);
+        try {
+            return loop.atomic().capture(caller(), command, arguments, resp3);
+        } finally {
+            control.inCommand(false);
+            database = client.database();
+            client.select(outside);
+            access.select(outside);
+        }
+    }
+
+    /** A client must not follow a redirection and run the script again. */
+    private long reworded(long reply) {
+        String line = new String(
+                RawMemory.toArray(reply + 1, loop.atomic().capturedLength() - 3), StandardCharsets.ISO_8859_1);
+        if (line.startsWith("MOVED ") || line.startsWith("CROSSSLOT ") || line.startsWith("TRYAGAIN ")) {
+            return error(NOT_LOCAL);
+        }
+        return line.startsWith("NOPERM ")
+                ? error("ERR ACL failure in script: " + line.substring("NOPERM ".length()))
+                : reply;
+    }
+
+    @Override
+    public long check(RespArguments arguments) {
+        RespCommandEntry command = loop.commands().find(arguments);
+        if (command == null) {
+            return error("ERR Invalid command passed to redis.acl_check_cmd()");
+        }
+        ClientIdentity identity = caller().client().identity();
+        ResourceAccessFilter names = ResourceAccessFilter.of(command.spec(), identity.rights());
+        List<Integer> named = command.publishes() && arguments.count() > 1
+                ? List.of(1)
+                : RespKeyArguments.keys(command.spec().keys(), arguments, 0);
+        boolean isAllowed = command.spec().admits(identity)
+                && named.stream().allMatch(key -> names.contains(arguments.address(key), arguments.length(key)));
+        return line(isAllowed ? ":1" : ":0");
+    }
+
+    private long error(String message) {
+        return line("-" + message);
+    }
+
+    private long line(String text) {
+        return own.clear().put(text + "\r\n").address();
+    }
+}

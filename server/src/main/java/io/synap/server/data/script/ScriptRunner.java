@@ -1,0 +1,149 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.transport.resp.CrossSlotCheck;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandEntry;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Runs scripts and functions on one event loop, and passes long ones to a {@link LongRunningScript}. Confined to that loop. */
+final class ScriptRunner {
+
+    private final SharedScriptState scripts;
+    private final RandomGenerator random;
+    private @Nullable LuaInterpreter interpreter;
+    private @Nullable ScriptCommandExecutor calls;
+
+    /** Compiles code while a script is suspended. */
+    private @Nullable LuaInterpreter compiler;
+
+    ScriptRunner(SharedScriptState scripts, RandomGenerator random) {
+        this.random = random;
+        this.scripts = scripts;
+    }
+
+    /** An interpreter that runs no script. */
+    LuaInterpreter interpreter() {
+        if (interpreter == null) {
+            interpreter = new LuaInterpreter();
+        }
+        if (!interpreter.isSuspended()) {
+            return interpreter;
+        }
+        if (compiler == null) {
+            compiler = new LuaInterpreter();
+        }
+        return compiler;
+    }
+
+    /** Checks the permissions on the declared keys before anything else, as Redis does. */
+    static RespCommandHandler checked(RespCommandHandler handler) {
+        return call -> {
+            long last = call.allowed().isAll()
+                    ? 0
+                    : Math.min(call.integerOr(2, 0), call.count() - ScriptInvocation.FIRST_KEY);
+            for (int i = 0; i < last; i++) {
+                var _ = call.key(ScriptInvocation.FIRST_KEY + i);
+            }
+            handler.execute(call);
+        };
+    }
+
+    /** The number of keys of EVAL or FCALL. */
+    static int keys(RespCommandContext call, long count) {
+        if (count > call.count() - ScriptInvocation.FIRST_KEY) {
+            throw RespCommandContext.error("Number of keys can't be greater than number of args");
+        }
+        if (count < 0) {
+            throw RespCommandContext.error("Number of keys can't be negative");
+        }
+        return (int) count;
+    }
+
+    /**
+     * @param function empty for a script
+     * @param flags null for a script without a shebang
+     * @param isReadCommand whether the command is one of the forms that end with _RO
+     */
+    void run(
+            RespCommandContext call,
+            LuaScript script,
+            String function,
+            @Nullable Set<ScriptFlag> flags,
+            int keys,
+            boolean isReadCommand) {
+        long shards = 0;
+        int slot = CrossSlotCheck.NONE;
+        for (int i = ScriptInvocation.FIRST_KEY; i < ScriptInvocation.FIRST_KEY + keys; i++) {
+            slot = HashSlots.slotOf(call.key(i), call.length(i));
+            shards |= 1L << HashSlots.shardOfSlot(slot);
+        }
+        boolean readsOnly = isReadCommand || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
+        if (flags != null) {
+            checkFlags(call, flags, isReadCommand);
+        }
+        if (!readsOnly && !call.hasLogSpace(RespCommandEntry.logBytes(call.arguments()))) {
+            return;
+        }
+        ScriptInvocation invocation = new ScriptInvocation(
+                script, function, call.arguments(), keys, call.reply().isResp3(), random.nextLong());
+        ShardAccessor access = call.access();
+        boolean mayYield = !access.isInTransaction();
+        // It throws while another script is suspended.
+        access.begin(shards, true);
+        LuaInterpreter running = interpreter();
+        try {
+            if (calls == null) {
+                calls = new ScriptCommandExecutor(call.loop(), running.control());
+            }
+            boolean oneSlot = flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
+            calls.begin(call.caller(), readsOnly, slot, oneSlot);
+            if (!running.run(invocation, calls, mayYield, scripts.limits())) {
+                if (scripts.start(() -> new LongRunningScript(call, running, function))) {
+                    return;
+                }
+                var _ = running.resume(false);
+            }
+        } finally {
+            call.loop().atomic().endScript();
+            if (!running.isSuspended()) {
+                access.commit();
+            }
+        }
+        reply(call.reply(), running.result());
+    }
+
+    private static void checkFlags(RespCommandContext call, Set<ScriptFlag> flags, boolean isReadCommand) {
+        if (flags.contains(ScriptFlag.NO_CLUSTER) && call.loop().node().leadership() != null) {
+            throw RespCommandContext.error("Can not run script on cluster, 'no-cluster' flag is set.");
+        }
+        if (flags.contains(ScriptFlag.NO_WRITES)) {
+            return;
+        }
+        if (isReadCommand) {
+            throw RespCommandContext.error("Can not execute a script with write flag using *_ro command.");
+        }
+        call.access().ensureServing();
+        if (!flags.contains(ScriptFlag.ALLOW_OOM)) {
+            call.access().admitEntry(1, 0, 0);
+        }
+    }
+
+    static void reply(RespReplyEncoder reply, ScriptOutputBuffer result) {
+        reply.unbound();
+        if (RawMemory.getByte(result.address()) == '-') {
+            reply.error(new String(
+                    RawMemory.toArray(result.address() + 1, result.length() - 3), StandardCharsets.ISO_8859_1));
+        } else {
+            reply.raw(result.address(), result.length());
+        }
+        result.clear();
+    }
+}

@@ -1,0 +1,252 @@
+package io.synap.server.data.stream.event;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.StreamService;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SlicedCommandProgress;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** XADD and the other commands on one room's events. Confined to one event loop. */
+public final class RespStreamCommands {
+    /** Maximum number of events that one operation removes or acknowledges; other commands run between two operations. */
+    public static final int IDS_PER_STEP = 2048;
+
+    /** The size of an id in the log. */
+    public static final int ID_BYTES = 16;
+
+    private final StreamService rooms;
+    private final RespStreamReader reader;
+    private final StreamTrimArguments options = new StreamTrimArguments();
+    private final StreamIdCodec start = new StreamIdCodec();
+    private final StreamIdCodec end = new StreamIdCodec();
+    private final ValueSink added = this::keepId;
+    private long addedMillis;
+    private long addedSequence;
+
+    public RespStreamCommands(StreamService rooms, RespStreamReader reader) {
+        this.rooms = rooms;
+        this.reader = reader;
+    }
+
+    public void register(RespCommandTable table) {
+        table.add("XADD", this::add);
+        table.add("XLEN", this::length);
+        table.add("XRANGE", call -> range(call, false));
+        table.add("XREVRANGE", call -> range(call, true));
+        table.add("XDEL", this::remove);
+        table.add("XTRIM", this::trim);
+        table.add("XSETID", this::setId);
+    }
+
+    private void add(RespCommandContext call) {
+        int idAt = options.read(call, true);
+        int fields = call.count() - idAt - 1;
+        if (fields < 2 || fields % 2 != 0) {
+            throw call.arity();
+        }
+        if (options.hasId && options.id.kind() == EventId.Kind.EXPLICIT && options.id.isZero()) {
+            throw new SynapException(ErrorCode.EVENT_ID_ZERO);
+        }
+        // Rooms nearly always exist, so the limit of rooms is checked only when one is missing.
+        OperationOutcome outcome = append(call, idAt, false);
+        if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND && !options.existingOnly) {
+            outcome = reader.creating(call, 1, () -> append(call, idAt, true));
+        }
+        if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
+            var _ = reader.exists(call.nameAt(1));
+            call.missed();
+            call.reply().nullBulk();
+        } else if (!call.rejected(outcome)) {
+            RespStreamEntryWriter.id(call.reply(), addedMillis, addedSequence);
+        }
+    }
+
+    private OperationOutcome append(RespCommandContext call, int idAt, boolean create) {
+        rooms.beginAppend(call.nameAt(1), create);
+        if (options.trims()) {
+            rooms.trimming(options.trim());
+        }
+        if (options.hasId) {
+            rooms.beginEvent(options.id.kind(), options.id.millis(), options.id.sequence());
+        } else {
+            rooms.beginEvent();
+        }
+        for (int i = idAt + 1; i < call.count(); i += 2) {
+            rooms.field(call.argument(i), call.argument(i + 1));
+        }
+        return rooms.append(added);
+    }
+
+    private void keepId(long event) {
+        addedMillis = StoredStreamEvent.idMillis(event);
+        addedSequence = StoredStreamEvent.idNumber(event);
+    }
+
+    private void length(RespCommandContext call) {
+        StreamRoom room = reader.openToRead(call.nameAt(1));
+        long length = room == null ? 0 : room.length();
+        reader.close();
+        if (room == null) {
+            call.missed();
+        }
+        call.reply().integer(length);
+    }
+
+    private void range(RespCommandContext call, boolean back) {
+        readBound(call, back ? 3 : 2, start, false);
+        readBound(call, back ? 2 : 3, end, true);
+        long count = -1;
+        for (int i = 4; i < call.count(); i += 2) {
+            if (i + 1 == call.count() || !call.is(i, "COUNT")) {
+                throw RespCommandContext.syntax();
+            }
+            count = Math.max(0, call.integer(i + 1));
+        }
+        SlicedStreamRead rest = null;
+        RespReplyEncoder reply = call.reply();
+        StreamRoom room = reader.openToRead(call.nameAt(1));
+        try {
+            if (room == null) {
+                call.missed();
+                reply.array(0);
+            } else if (count == 0) {
+                reply.nullArray();
+            } else {
+                rest = range(call, room, back, count < 0 ? Long.MAX_VALUE : count);
+            }
+        } finally {
+            reader.close();
+        }
+        if (rest != null) {
+            rest.start();
+        }
+    }
+
+    /** Replies with the events between start and end. If there are many, returns the read that will reply instead. */
+    private @Nullable SlicedStreamRead range(RespCommandContext call, StreamRoom room, boolean back, long most) {
+        long first = room.ceilingOfId(start.millis(), start.sequence());
+        long last = room.floorOfId(end.millis(), end.sequence());
+        if (first < 0 || last < first) {
+            call.reply().array(0);
+            return null;
+        }
+        long events = reader.count(room, first, last, most);
+        if (!RespStreamReader.isFew(room, events)) {
+            SlicedStreamRead rest = new SlicedStreamRead(call, reader, false);
+            return back ? rest.add(room, true, last, first, most) : rest.add(room, false, first, last, most);
+        }
+        call.reply().array((int) events);
+        if (back) {
+            reader.readBack(call.reply(), room, last, first, events, Long.MAX_VALUE);
+        } else {
+            reader.read(call.reply(), room, first, last, events, Long.MAX_VALUE);
+        }
+        return null;
+    }
+
+    /** Parses a bound of an interval; an opening parenthesis excludes the id after it. */
+    public static void readBound(RespCommandContext call, int argument, StreamIdCodec bound, boolean isEnd) {
+        long address = call.address(argument);
+        int length = call.length(argument);
+        boolean excluded = length > 1 && RawMemory.getByte(address) == '(';
+        boolean isId = excluded
+                ? bound.read(address + 1, length - 1, isEnd ? -1 : 0)
+                : bound.readBound(call.argument(argument), isEnd ? -1 : 0);
+        if (!isId) {
+            throw new SynapException(ErrorCode.INVALID_EVENT_ID);
+        }
+        if (excluded && !(isEnd ? bound.decrement() : bound.increment())) {
+            throw RespCommandContext.error("invalid " + (isEnd ? "end" : "start") + " ID for the interval");
+        }
+    }
+
+    private void remove(RespCommandContext call) {
+        SlicedCommandProgress progress = call.progress();
+        if (progress.next() < 2) {
+            if (!reader.exists(call.nameAt(1))) {
+                call.missed();
+                call.reply().integer(0);
+                return;
+            }
+            for (int i = 2; i < call.count(); i++) {
+                readId(call, i, start);
+            }
+            progress.addResults(0);
+        }
+        while (progress.next() < call.count()) {
+            int ids = Math.min(call.count() - progress.next(), IDS_PER_STEP);
+            if (call.isSliceOver(ids) || !call.hasLogSpace(call.length(1) + (long) ID_BYTES * ids)) {
+                return;
+            }
+            List<EventId> removed = new ArrayList<>(ids);
+            for (int i = 0; i < ids; i++) {
+                readId(call, progress.next() + i, start);
+                removed.add(new EventId(EventId.Kind.EXPLICIT, start.millis(), start.sequence()));
+            }
+            OperationOutcome outcome = rooms.remove(call.nameAt(1), removed);
+            progress.addResults(ids, outcome.rejection() == ErrorCode.ROOM_NOT_FOUND ? 0 : outcome.number());
+        }
+        call.reply().integer(progress.total());
+    }
+
+    /** @throws SynapException INVALID_EVENT_ID */
+    public static void readId(RespCommandContext call, int argument, StreamIdCodec target) {
+        if (!target.read(call.argument(argument), 0)) {
+            throw new SynapException(ErrorCode.INVALID_EVENT_ID);
+        }
+    }
+
+    private void trim(RespCommandContext call) {
+        var _ = options.read(call, false);
+        OperationOutcome outcome = rooms.trim(call.nameAt(1), options.trim());
+        boolean missing = outcome.rejection() == ErrorCode.ROOM_NOT_FOUND;
+        if (missing) {
+            var _ = reader.exists(call.nameAt(1));
+            call.missed();
+        }
+        call.reply().integer(missing ? 0 : outcome.number());
+    }
+
+    private void setId(RespCommandContext call) {
+        readId(call, 2, start);
+        end.set(0, 0);
+        long entriesAdded = -1;
+        for (int i = 3; i < call.count(); i += 2) {
+            boolean more = i + 1 < call.count();
+            if (call.is(i, "ENTRIESADDED") && more) {
+                entriesAdded = call.integer(i + 1);
+                if (entriesAdded < 0) {
+                    throw RespCommandContext.error("entries_added must be positive");
+                }
+            } else if (call.is(i, "MAXDELETEDID") && more) {
+                readId(call, i + 1, end);
+                if (StreamIdCodec.compare(start.millis(), start.sequence(), end.millis(), end.sequence()) < 0) {
+                    throw RespCommandContext.error(
+                            "The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
+                }
+            } else {
+                throw RespCommandContext.syntax();
+            }
+        }
+        OperationOutcome outcome = rooms.setId(call.nameAt(1), start, entriesAdded, end);
+        if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
+            var _ = reader.exists(call.nameAt(1));
+            throw new SynapException(ErrorCode.KEY_NOT_FOUND);
+        }
+        if (!call.rejected(outcome)) {
+            call.reply().ok();
+        }
+    }
+}

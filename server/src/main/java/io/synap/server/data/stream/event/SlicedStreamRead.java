@@ -1,0 +1,204 @@
+package io.synap.server.data.stream.event;
+
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.socket.EventLoopTimeSlices;
+import io.synap.server.core.topology.ShardNotServedException;
+import io.synap.server.transport.resp.RespCaller;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.SuspendedCommand;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.stats.SlowLog;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads many events in slices and sends them as one reply. The event loop serves other connections between two slices; events
+ * that are removed during that time are missing in the reply. Confined to one event loop.
+ */
+final class SlicedStreamRead {
+    private static final int SLICE_EVENTS = 128;
+    private static final long SLICE_BYTES = 64 * 1024;
+
+    /** The events of one room. */
+    private static final class Part {
+        final byte[] room;
+        final long epoch;
+        final boolean back;
+        final long last;
+        final RespReplyEncoder written;
+        long next;
+        long left;
+        int count;
+
+        Part(byte[] room, long epoch, boolean back, long first, long last, long most, RespReplyEncoder written) {
+            this.room = room;
+            this.epoch = epoch;
+            this.back = back;
+            this.next = first;
+            this.last = last;
+            this.left = most;
+            this.written = written;
+        }
+    }
+
+    private final RespEventLoop loop;
+    private final RespCaller connection;
+    private final RespStreamReader reader;
+    private final boolean resp3;
+    /** Whether the reply contains the names of the rooms. */
+    private final boolean named;
+
+    private final List<Part> parts = new ArrayList<>(1);
+    private final List<byte[]> arguments;
+    private @Nullable SuspendedCommand suspension;
+    private long nanos;
+    private int position;
+    private long memory;
+    /** The log position that must be synced before the reply is sent. */
+    private long awaited;
+
+    SlicedStreamRead(RespCommandContext call, RespStreamReader reader, boolean named) {
+        this.loop = call.loop();
+        this.connection = call.caller();
+        this.reader = reader;
+        this.resp3 = call.reply().isResp3();
+        this.named = named;
+        this.arguments = SlowLog.cut(call.arguments());
+    }
+
+    /** Adds the events of a room between two offsets, inclusive; for {@code back}, the first offset is the greater one. */
+    SlicedStreamRead add(StreamRoom room, boolean back, long first, long last, long most) {
+        parts.add(new Part(room.name(), room.epoch(), back, first, last, most, loop.newReply(resp3)));
+        return this;
+    }
+
+    /**
+     * Suspends the connection until the reply is sent; in a shard transaction it replies at once. No shard may be open.
+     */
+    void start() {
+        if (loop.access().isInTransaction()) {
+            readAtOnce();
+            return;
+        }
+        suspension = connection.suspend();
+        loop.eventLoop().execute(this::turn);
+    }
+
+    private void readAtOnce() {
+        try {
+            while (position < parts.size()) {
+                slice(parts.get(position));
+            }
+            write(loop.call().reply());
+        } finally {
+            discard();
+        }
+    }
+
+    private void turn() {
+        if (connection.isClosing()) {
+            discard();
+            return;
+        }
+        long began = System.nanoTime();
+        try {
+            loop.access().tick();
+            loop.call().reply().beginSlice();
+            connection.client().use(loop.access());
+            while (position < parts.size() && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS) {
+                slice(parts.get(position));
+            }
+            awaited = Math.max(awaited, loop.access().takeAwaited());
+            connection.gathered(position == parts.size() ? 0 : bytes());
+        } catch (SynapException refused) {
+            if (refused instanceof ShardBusyException busy && !busy.isOverdue()) {
+                awaited = Math.max(awaited, loop.access().takeAwaited());
+                busy.retry(loop.eventLoop(), this::turn);
+                return;
+            }
+            SynapException error = refused instanceof ShardNotServedException moved
+                    ? moved.withSlotOf(parts.stream().map(part -> part.room))
+                    : refused;
+            discard();
+            connection.gathered(0);
+            Objects.requireNonNull(suspension).complete(0, reply -> reply.error(error));
+            return;
+        } catch (Throwable fault) {
+            discard();
+            connection.failed(fault);
+            return;
+        }
+        nanos += System.nanoTime() - began;
+        if (position < parts.size()) {
+            connection.nextSlice(this::turn);
+        } else {
+            finish();
+        }
+    }
+
+    private void slice(Part part) {
+        long next = -1;
+        long before = part.written.memory();
+        try {
+            StreamRoom room = reader.open(part.room);
+            if (room != null && room.epoch() == part.epoch) {
+                int most = (int) Math.min(part.left, SLICE_EVENTS);
+                reader.resetCount();
+                next = part.back
+                        ? reader.readBack(part.written, room, part.next, part.last, most, SLICE_BYTES)
+                        : reader.read(part.written, room, part.next, part.last, most, SLICE_BYTES);
+                part.count += reader.counted();
+                part.left -= reader.counted();
+            }
+        } finally {
+            reader.close();
+        }
+        memory += part.written.memory() - before;
+        if (memory > part.written.limit()) {
+            part.written.guard.exceeded();
+        }
+        part.next = next;
+        if (next < 0 || part.left == 0) {
+            position++;
+        }
+    }
+
+    private void finish() {
+        loop.slow().ended(connection, nanos, arguments);
+        SuspendedCommand waiting = suspension;
+        if (waiting != null) {
+            waiting.complete(awaited, this::write);
+        }
+    }
+
+    private void write(RespReplyEncoder reply) {
+        if (named) {
+            RespStreamReader.beginRooms(reply, parts.size());
+        }
+        for (Part part : parts) {
+            if (named) {
+                RespStreamReader.beginRoom(reply);
+                reply.bulk(part.room);
+            }
+            reply.array(part.count);
+            reply.append(part.written);
+        }
+    }
+
+    private long bytes() {
+        long bytes = 0;
+        for (Part part : parts) {
+            bytes += part.written.bytes();
+        }
+        return bytes;
+    }
+
+    private void discard() {
+        parts.forEach(part -> part.written.discard());
+    }
+}

@@ -1,0 +1,88 @@
+package io.synap.server.data.stream.event;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.server.transport.resp.BlockingCommand;
+import io.synap.server.transport.resp.RespCommandContext;
+import java.util.List;
+
+/** Parses the arguments of XREAD and XREADGROUP. Confined to one event loop, which reuses it. */
+public final class XReadArguments {
+    private static final String ONLY_GROUP = " option is only supported by XREADGROUP. You called XREAD instead.";
+
+    /** Maximum number of events of each room; 0 for no maximum. */
+    public long count;
+    /** How long to wait for events: 0 without a limit, -1 not at all. */
+    private long timeoutMillis;
+
+    public boolean noAck;
+    /** Index of the first room's name. */
+    public int firstRoom;
+
+    public int rooms;
+    /** Index of the group's name, which the consumer's name follows; 0 when there is none. */
+    public int group;
+
+    public void read(RespCommandContext call, boolean grouped) {
+        count = 0;
+        timeoutMillis = -1;
+        noAck = false;
+        firstRoom = 0;
+        group = 0;
+        for (int i = 1; i < call.count() && firstRoom == 0; i++) {
+            int more = call.count() - i - 1;
+            if (call.is(i, "BLOCK") && more > 0) {
+                timeoutMillis = call.timeoutMillis(++i);
+            } else if (call.is(i, "COUNT") && more > 0) {
+                count = Math.max(0, call.integer(++i));
+            } else if (call.is(i, "STREAMS") && more > 0) {
+                firstRoom = i + 1;
+            } else if (call.is(i, "GROUP") && more > 1) {
+                requireGrouped(grouped, "The GROUP");
+                group = i + 1;
+                i += 2;
+            } else if (call.is(i, "NOACK")) {
+                requireGrouped(grouped, "The NOACK");
+                noAck = true;
+            } else {
+                throw RespCommandContext.syntax();
+            }
+        }
+        if (firstRoom == 0) {
+            throw RespCommandContext.syntax();
+        }
+        int names = call.count() - firstRoom;
+        if (names % 2 != 0) {
+            throw RespCommandContext.error(
+                    "Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
+        }
+        rooms = names / 2;
+        if (grouped && group == 0) {
+            throw RespCommandContext.error("Missing GROUP option for XREADGROUP");
+        }
+        if (rooms == 1) {
+            call.about(firstRoom);
+        }
+    }
+
+    /** Replies that there are no events, or waits for them if the command has the option BLOCK. */
+    public void await(RespCommandContext call, List<byte[]> names, BlockingCommand.Attempt attempt) {
+        // The metrics count a command that waits as a miss.
+        call.missed();
+        if (timeoutMillis < 0) {
+            call.reply().nullArray();
+        } else {
+            BlockingCommand.await(call, DataTypeStore.Kind.ROOM, names, timeoutMillis, attempt);
+        }
+    }
+
+    private static void requireGrouped(boolean grouped, String option) {
+        if (!grouped) {
+            throw RespCommandContext.error(option + ONLY_GROUP);
+        }
+    }
+
+    /** The index of a room's id. */
+    public int id(int room) {
+        return firstRoom + rooms + room;
+    }
+}

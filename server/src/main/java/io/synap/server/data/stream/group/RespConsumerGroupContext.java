@@ -1,0 +1,93 @@
+package io.synap.server.data.stream.group;
+
+import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.ShardStreamStore;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.data.stream.SharedGroupService;
+import io.synap.server.data.stream.event.RespStreamReader;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import org.jspecify.annotations.Nullable;
+
+/** The shared state of consumer group commands. Confined to one event loop. */
+public final class RespConsumerGroupContext {
+    private final SharedGroupService commands;
+    private final RespStreamReader reader;
+    private final DataNode node;
+    private final DeliveryCopyBuffer batch;
+
+    public RespConsumerGroupContext(SharedGroupService commands, RespStreamReader reader, DataNode node) {
+        this.commands = commands;
+        this.batch = new DeliveryCopyBuffer(commands.access());
+        this.reader = reader;
+        this.node = node;
+    }
+
+    /** Adds the commands that share this state. */
+    public void register(RespCommandTable table) {
+        new RespXInfoCommand(reader).register(table);
+        new RespXGroupCommands(this).register(table);
+        new RespXReadGroupCommand(this).register(table);
+        new RespStreamPendingCommands(this).register(table);
+        new RespStreamClaimCommands(this).register(table);
+    }
+
+    SharedGroupService commands() {
+        return commands;
+    }
+
+    RespStreamReader reader() {
+        return reader;
+    }
+
+    /** Returns the empty batch, with memory for deliveries of a room's events. */
+    DeliveryCopyBuffer batch(NativeRange room, int countMax) {
+        int shard = HashSlots.shardOf(room.address(), room.length());
+        ShardStreamStore space = node.engine().shard(shard).streams();
+        batch.begin(space, countMax, commands.limits().readBytesMax());
+        return batch;
+    }
+
+    /** A group of the open room; null when there is none. */
+    static @Nullable SharedConsumerGroup find(@Nullable StreamRoom room, NativeRange group) {
+        RoomGroups groups = room == null ? null : room.groups();
+        return groups == null ? null : groups.find(group.address(), group.length());
+    }
+
+    boolean exists(RespCommandContext call, int room, int group) {
+        StreamRoom found = reader.openToRead(call.nameAt(room));
+        boolean exists = find(found, call.argument(group)) != null;
+        reader.close();
+        return exists;
+    }
+
+    /** @throws SynapException GROUP_NOT_FOUND */
+    void require(RespCommandContext call, int room, int group) {
+        if (!exists(call, room, group)) {
+            throw missing(call, room, group, "");
+        }
+    }
+
+    static SynapException missing(RespCommandContext call, int room, int group, String where) {
+        return new SynapException(
+                ErrorCode.GROUP_NOT_FOUND,
+                "No such key '" + text(call, room) + "' or consumer group '" + text(call, group) + "'" + where);
+    }
+
+    /** The error of XGROUP and XINFO, whose text differs from that of {@link #missing}. */
+    static SynapException missingInRoom(RespCommandContext call, int room, int group) {
+        return new SynapException(
+                ErrorCode.GROUP_NOT_FOUND,
+                "No such consumer group '" + text(call, group) + "' for key name '" + text(call, room) + "'");
+    }
+
+    private static String text(RespCommandContext call, int argument) {
+        return RespCommandTable.cText(call.arguments(), argument, call.length(argument));
+    }
+}

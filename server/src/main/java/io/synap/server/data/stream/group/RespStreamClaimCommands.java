@@ -1,0 +1,189 @@
+package io.synap.server.data.stream.group;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.SharedGroupOperation.Target;
+import io.synap.server.data.stream.SharedGroupDeliveryService;
+import io.synap.server.data.stream.SharedGroupDeliveryService.Claim;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.event.RespStreamCommands;
+import io.synap.server.data.stream.event.RespStreamEntryWriter;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.ArrayList;
+import java.util.List;
+
+/** XCLAIM and XAUTOCLAIM: moves pending events to another consumer. Confined to one event loop. */
+final class RespStreamClaimCommands {
+    /** Ids that one operation claims, which bounds the size of what it delivers. */
+    private static final int IDS_PER_OPERATION = 64;
+
+    private static final int COUNT_DEFAULT = 100;
+    private static final long COUNT_MAX = Long.MAX_VALUE / 16;
+
+    private final RespConsumerGroupContext scope;
+    private final SharedGroupDeliveryService deliveries;
+    private final StreamIdCodec id = new StreamIdCodec();
+
+    RespStreamClaimCommands(RespConsumerGroupContext scope) {
+        this.scope = scope;
+        this.deliveries = scope.commands().deliveries();
+    }
+
+    void register(RespCommandTable table) {
+        table.add("XCLAIM", this::claim);
+        table.add("XAUTOCLAIM", this::autoClaim);
+    }
+
+    private void claim(RespCommandContext call) {
+        scope.require(call, 1, 2);
+        long idleMillis = idle(call, "Invalid min-idle-time argument for XCLAIM");
+        List<Target.Id> ids = new ArrayList<>();
+        int end = 5;
+        while (end < call.count() && id.read(call.argument(end), 0)) {
+            ids.add(new Target.Id(id.millis(), id.sequence()));
+            end++;
+        }
+        Claim options = options(call, end, idleMillis);
+        RespReplyEncoder events = call.loop().newReply(call.reply().isResp3());
+        int claimed = 0;
+        try {
+            int from = 0;
+            do {
+                int to = Math.min(ids.size(), from + IDS_PER_OPERATION);
+                claimed += claim(call, options, ids.subList(from, to), events);
+                from = to;
+            } while (from < ids.size());
+            call.reply().array(claimed);
+            call.reply().append(events);
+        } catch (Throwable failed) {
+            events.discard();
+            throw failed;
+        }
+    }
+
+    private static long idle(RespCommandContext call, String error) {
+        return Math.max(0, number(call, 4, error));
+    }
+
+    private static long number(RespCommandContext call, int argument, String error) {
+        long value = call.integerOr(argument, Long.MIN_VALUE);
+        if (value == Long.MIN_VALUE && !call.is(argument, "-9223372036854775808")) {
+            throw RespCommandContext.error(error);
+        }
+        return value;
+    }
+
+    private Claim options(RespCommandContext call, int from, long idleMillis) {
+        long deliveredAt = -1;
+        long deliveryCount = -1;
+        boolean force = false;
+        boolean justIds = false;
+        id.set(0, 0);
+        for (int i = from; i < call.count(); i++) {
+            boolean more = i + 1 < call.count();
+            if (call.is(i, "FORCE")) {
+                force = true;
+            } else if (call.is(i, "JUSTID")) {
+                justIds = true;
+            } else if (call.is(i, "IDLE") && more) {
+                deliveredAt = call.access().now() - number(call, ++i, "Invalid IDLE option argument for XCLAIM");
+            } else if (call.is(i, "TIME") && more) {
+                long time = number(call, ++i, "Invalid TIME option argument for XCLAIM");
+                deliveredAt = time < 0 ? -1 : call.access().ofWall(time);
+            } else if (call.is(i, "RETRYCOUNT") && more) {
+                deliveryCount = number(call, ++i, "Invalid RETRYCOUNT option argument for XCLAIM");
+            } else if (call.is(i, "LASTID") && more) {
+                RespStreamCommands.readId(call, ++i, id);
+            } else {
+                String option = RespCommandTable.cText(call.arguments(), i, call.length(i));
+                throw RespCommandContext.error("Unrecognized XCLAIM option '" + option + "'");
+            }
+        }
+        return new Claim(
+                idleMillis,
+                Math.max(-1, deliveredAt),
+                Math.max(-1, deliveryCount),
+                force,
+                justIds,
+                id.millis(),
+                id.sequence());
+    }
+
+    private int claim(RespCommandContext call, Claim options, List<Target.Id> ids, RespReplyEncoder target) {
+        DeliveryCopyBuffer batch = scope.batch(call.nameAt(1), Math.max(1, ids.size()));
+        OperationOutcome outcome =
+                deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, ids, batch);
+        ErrorCode error = outcome.rejection();
+        if (error != null) {
+            throw new SynapException(error);
+        }
+        int claimed = writePresent(target, batch);
+        batch.clear();
+        return claimed;
+    }
+
+    /** Writes the events that the room still has; returns how many. */
+    private int writePresent(RespReplyEncoder target, DeliveryCopyBuffer batch) {
+        int written = 0;
+        for (int i = 0; i < batch.count(); i++) {
+            if (batch.isRemoved(i)) {
+                continue;
+            }
+            written++;
+            if (batch.event(i) < 0) {
+                RespStreamEntryWriter.id(target, batch.millis(i), batch.sequence(i));
+            } else {
+                scope.reader().events().event(target, batch.events(), batch.event(i));
+            }
+        }
+        return written;
+    }
+
+    private void autoClaim(RespCommandContext call) {
+        long idleMillis = idle(call, "Invalid min-idle-time argument for XAUTOCLAIM");
+        RespStreamCommands.readBound(call, 5, id, false);
+        boolean justIds = false;
+        long count = COUNT_DEFAULT;
+        for (int i = 6; i < call.count(); i++) {
+            if (call.is(i, "COUNT") && i + 1 < call.count()) {
+                count = call.integerOr(++i, 0);
+                if (count < 1 || count > COUNT_MAX) {
+                    throw RespCommandContext.error("COUNT must be > 0");
+                }
+            } else if (call.is(i, "JUSTID")) {
+                justIds = true;
+            } else {
+                throw RespCommandContext.syntax();
+            }
+        }
+        scope.require(call, 1, 2);
+        int countMax = (int) Math.min(count, scope.commands().limits().countMax());
+        DeliveryCopyBuffer batch = scope.batch(call.nameAt(1), countMax);
+        OperationOutcome outcome = deliveries.autoClaim(
+                call.nameAt(1), call.argument(2), call.argument(3), idleMillis, id, countMax, justIds, batch);
+        if (!call.rejected(outcome)) {
+            reply(call.reply(), batch);
+        }
+        batch.clear();
+    }
+
+    private void reply(RespReplyEncoder reply, DeliveryCopyBuffer batch) {
+        int removed = 0;
+        for (int i = 0; i < batch.count(); i++) {
+            removed += batch.isRemoved(i) ? 1 : 0;
+        }
+        reply.array(3);
+        RespStreamEntryWriter.id(reply, batch.nextMillis(), batch.nextSequence());
+        reply.array(batch.count() - removed);
+        var _ = writePresent(reply, batch);
+        reply.array(removed);
+        for (int i = 0; i < batch.count(); i++) {
+            if (batch.isRemoved(i)) {
+                RespStreamEntryWriter.id(reply, batch.millis(i), batch.sequence(i));
+            }
+        }
+    }
+}

@@ -1,0 +1,243 @@
+package io.synap.server.data.stream.group;
+
+import io.synap.engine.stream.GroupConsumer;
+import io.synap.engine.stream.PendingEntry;
+import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.data.stream.event.RespStreamEntryWriter;
+import io.synap.server.data.stream.event.RespStreamReader;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import org.jspecify.annotations.Nullable;
+
+/** XINFO: describes rooms, groups and consumers. Confined to one event loop. */
+final class RespXInfoCommand {
+    private static final int COUNT_DEFAULT = 10;
+    /** Maximum number of items in each list of FULL; a greater COUNT has no effect. */
+    private static final long COUNT_MAX = 1_000;
+
+    private final RespStreamReader reader;
+
+    RespXInfoCommand(RespStreamReader reader) {
+        this.reader = reader;
+    }
+
+    void register(RespCommandTable table) {
+        SubcommandDispatcher info = new SubcommandDispatcher("XINFO");
+        info.add("STREAM", -3, "Describe a room: <key> [FULL [COUNT n]].", this::stream);
+        info.add("GROUPS", 3, "List the groups of a room: <key>.", this::groups);
+        info.add("CONSUMERS", 4, "List the consumers of a group: <key> <group>.", this::consumers);
+        table.add("XINFO", info);
+    }
+
+    /** Opens a room that exists. The caller must close the reader. */
+    private StreamRoom open(RespCommandContext call) {
+        StreamRoom room = reader.openToRead(call.nameAt(2));
+        if (room == null) {
+            reader.close();
+            throw new SynapException(ErrorCode.KEY_NOT_FOUND);
+        }
+        return room;
+    }
+
+    private void stream(RespCommandContext call) {
+        boolean full = call.count() > 3;
+        long count = full ? fullCount(call) : 0;
+        RespReplyEncoder reply = call.reply();
+        StreamRoom room = open(call);
+        try {
+            reply.map(full ? 9 : 10);
+            head(reply, room);
+            if (full) {
+                full(reply, room, count == 0 ? COUNT_MAX : Math.min(count, COUNT_MAX));
+            } else {
+                reply.bulk("groups");
+                reply.integer(groupCount(room));
+                reply.bulk("first-entry");
+                entry(reply, room.firstEvent());
+                reply.bulk("last-entry");
+                entry(reply, room.lastEvent());
+            }
+        } finally {
+            reader.close();
+        }
+    }
+
+    private static long fullCount(RespCommandContext call) {
+        boolean counted = call.count() == 6 && call.is(4, "COUNT");
+        if (!call.is(3, "FULL") || (call.count() != 4 && !counted)) {
+            throw SubcommandDispatcher.wrongArguments(call, "XINFO");
+        }
+        long count = counted ? call.integer(5) : COUNT_DEFAULT;
+        return count < 0 ? COUNT_DEFAULT : count;
+    }
+
+    private void head(RespReplyEncoder reply, StreamRoom room) {
+        field(reply, "length", room.length());
+        field(reply, "radix-tree-keys", room.chunkCount());
+        field(reply, "radix-tree-nodes", room.chunkCount() + 1L);
+        reply.bulk("last-generated-id");
+        RespStreamEntryWriter.id(reply, room.lastIdMillis(), room.lastIdNumber());
+        reply.bulk("max-deleted-entry-id");
+        RespStreamEntryWriter.id(reply, room.removedIdMillis(), room.removedIdNumber());
+        field(reply, "entries-added", room.entriesAdded());
+        reply.bulk("recorded-first-entry-id");
+        long first = room.firstEvent();
+        RespStreamEntryWriter.id(
+                reply,
+                first == 0 ? 0 : StoredStreamEvent.idMillis(first),
+                first == 0 ? 0 : StoredStreamEvent.idNumber(first));
+    }
+
+    private static void field(RespReplyEncoder reply, String name, long number) {
+        reply.bulk(name);
+        reply.integer(number);
+    }
+
+    private void entry(RespReplyEncoder reply, long event) {
+        if (event == 0) {
+            reply.nullBulk();
+        } else {
+            reader.write(reply, event);
+        }
+    }
+
+    private static long groupCount(StreamRoom room) {
+        RoomGroups groups = room.groups();
+        return groups == null ? 0 : groups.size();
+    }
+
+    private void full(RespReplyEncoder reply, StreamRoom room, long count) {
+        reply.bulk("entries");
+        if (room.length() == 0) {
+            reply.array(0);
+        } else {
+            long first = room.firstOffset();
+            long last = StoredStreamEvent.offset(room.lastEvent());
+            int events = reader.countFew(room, first, last, count);
+            reply.array(events);
+            reader.read(reply, room, first, last, events, Long.MAX_VALUE);
+        }
+        reply.bulk("groups");
+        reply.array((int) groupCount(room));
+        RoomGroups groups = room.groups();
+        if (groups != null) {
+            for (SharedConsumerGroup each : groups.all()) {
+                fullGroup(reply, each, count);
+            }
+        }
+    }
+
+    private void fullGroup(RespReplyEncoder reply, SharedConsumerGroup group, long count) {
+        reply.map(7);
+        reply.bulk("name");
+        reply.bulk(group.name());
+        position(reply, group);
+        field(reply, "pel-count", group.pendingCount());
+        reply.bulk("pending");
+        pending(reply, group, null, group.pendingCount(), count);
+        reply.bulk("consumers");
+        reply.array(group.consumerCount());
+        for (GroupConsumer each : group.consumers()) {
+            reply.map(5);
+            reply.bulk("name");
+            reply.bulk(each.name());
+            field(reply, "seen-time", reader.access().toWall(each.seenMillis()));
+            field(
+                    reply,
+                    "active-time",
+                    each.activeMillis() == 0 ? -1 : reader.access().toWall(each.activeMillis()));
+            field(reply, "pel-count", each.pending());
+            reply.bulk("pending");
+            pending(reply, group, each, each.pending(), count);
+        }
+    }
+
+    private static void position(RespReplyEncoder reply, SharedConsumerGroup group) {
+        reply.bulk("last-delivered-id");
+        RespStreamEntryWriter.id(reply, group.lastIdMillis(), group.lastIdNumber());
+        reply.bulk("entries-read");
+        numberOrNull(reply, group.entriesRead());
+        reply.bulk("lag");
+        numberOrNull(reply, group.lag());
+    }
+
+    private static void numberOrNull(RespReplyEncoder reply, long number) {
+        if (number < 0) {
+            reply.nullBulk();
+        } else {
+            reply.integer(number);
+        }
+    }
+
+    private void pending(
+            RespReplyEncoder reply, SharedConsumerGroup group, @Nullable GroupConsumer of, long present, long count) {
+        int shown = (int) Math.min(present, count);
+        reply.array(shown);
+        if (shown == 0) {
+            return;
+        }
+        var _ = group.visitPending(of, 0, shown, pending -> {
+            reply.array(of == null ? 4 : 3);
+            RespStreamPendingCommands.id(reply, pending);
+            if (of == null) {
+                GroupConsumer holder = group.holder(pending);
+                reply.bulk(holder == null ? new byte[0] : holder.name());
+            }
+            reply.integer(reader.access().toWall(PendingEntry.deliveredAt(pending)));
+            reply.integer(PendingEntry.deliveries(pending));
+            return true;
+        });
+    }
+
+    private void groups(RespCommandContext call) {
+        RespReplyEncoder reply = call.reply();
+        StreamRoom room = open(call);
+        try {
+            reply.array((int) groupCount(room));
+            RoomGroups groups = room.groups();
+            if (groups == null) {
+                return;
+            }
+            for (SharedConsumerGroup each : groups.all()) {
+                reply.map(6);
+                reply.bulk("name");
+                reply.bulk(each.name());
+                field(reply, "consumers", each.consumerCount());
+                field(reply, "pending", each.pendingCount());
+                position(reply, each);
+            }
+        } finally {
+            reader.close();
+        }
+    }
+
+    private void consumers(RespCommandContext call) {
+        RespReplyEncoder reply = call.reply();
+        StreamRoom room = open(call);
+        try {
+            SharedConsumerGroup group = RespConsumerGroupContext.find(room, call.argument(3));
+            if (group == null) {
+                throw RespConsumerGroupContext.missingInRoom(call, 2, 3);
+            }
+            long now = call.access().now();
+            reply.array(group.consumerCount());
+            for (GroupConsumer each : group.consumers()) {
+                reply.map(4);
+                reply.bulk("name");
+                reply.bulk(each.name());
+                field(reply, "pending", each.pending());
+                field(reply, "idle", Math.max(0, now - each.seenMillis()));
+                field(reply, "inactive", each.activeMillis() == 0 ? -1 : Math.max(0, now - each.activeMillis()));
+            }
+        } finally {
+            reader.close();
+        }
+    }
+}

@@ -1,0 +1,236 @@
+package io.synap.server.data.stream.group;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.stream.SharedGroupDeliveryService;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.event.RespStreamCommands;
+import io.synap.server.data.stream.event.RespStreamEntryWriter;
+import io.synap.server.data.stream.event.RespStreamReader;
+import io.synap.server.data.stream.event.XReadArguments;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** XREADGROUP: delivers events to a consumer, at once or when they arrive. Confined to one event loop. */
+final class RespXReadGroupCommand {
+    private static final String WITH_GROUP = " in XREADGROUP with GROUP option";
+    private static final String NO_LAST = "The $ ID is meaningless in the context of XREADGROUP: you want to read the"
+            + " history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would"
+            + " just return an empty result set.";
+    private static final String GROUP_GONE = "the consumer group this client was blocked on no longer exists";
+
+    /** A reply of this size gets no unread events of further rooms. */
+    private static final long REPLY_BYTES = 8L << 20;
+
+    private final RespConsumerGroupContext scope;
+    private final RespStreamReader reader;
+    private final XReadArguments options = new XReadArguments();
+    private final StreamIdCodec id = new StreamIdCodec();
+    private final NativeByteString roomName = new NativeByteString();
+    private final NativeByteString groupName = new NativeByteString();
+    private final NativeByteString consumerName = new NativeByteString();
+
+    /** Copies of the arguments, which a waiting command needs after its call. */
+    private static final class Request {
+        final List<byte[]> rooms = new ArrayList<>();
+        final byte[] group;
+        final byte[] consumer;
+        final boolean noAck;
+        final int countMax;
+        /** For each room, the id after which the consumer's pending events are read; unused for unread events. */
+        final long[] millis;
+
+        final long[] sequences;
+        /** For each room, whether unread events are requested. */
+        final boolean[] unread;
+
+        Request(int rooms, byte[] group, byte[] consumer, boolean noAck, int countMax) {
+            this.group = group;
+            this.consumer = consumer;
+            this.noAck = noAck;
+            this.countMax = countMax;
+            this.millis = new long[rooms];
+            this.sequences = new long[rooms];
+            this.unread = new boolean[rooms];
+        }
+    }
+
+    RespXReadGroupCommand(RespConsumerGroupContext scope) {
+        this.scope = scope;
+        this.reader = scope.reader();
+    }
+
+    void register(RespCommandTable table) {
+        table.add("XREADGROUP", this::read);
+    }
+
+    private void read(RespCommandContext call) {
+        options.read(call, true);
+        Request request = request(call);
+        if (!answer(call.reply(), request, call.loop())) {
+            options.await(call, request.rooms, (reply, last) -> answerWaiting(reply, request, last));
+        }
+    }
+
+    private Request request(RespCommandContext call) {
+        int limit = scope.commands().limits().countMax();
+        int countMax = (int) (options.count == 0 ? limit : Math.min(options.count, limit));
+        Request request = new Request(
+                options.rooms,
+                call.arguments().bytes(options.group),
+                call.arguments().bytes(options.group + 1),
+                options.noAck,
+                countMax);
+        for (int i = 0; i < options.rooms; i++) {
+            int room = options.firstRoom + i;
+            if (!scope.exists(call, room, options.group)) {
+                throw RespConsumerGroupContext.missing(call, room, options.group, WITH_GROUP);
+            }
+            int argument = options.id(i);
+            if (call.is(argument, "$")) {
+                throw RespCommandContext.error(NO_LAST);
+            }
+            request.unread[i] = call.is(argument, ">");
+            if (!request.unread[i]) {
+                RespStreamCommands.readId(call, argument, id);
+                request.millis[i] = id.millis();
+                request.sequences[i] = id.sequence();
+            }
+            request.rooms.add(call.arguments().bytes(room));
+        }
+        return request;
+    }
+
+    /** Writes the reply; returns false, without a reply, when no room has events. */
+    private boolean answer(RespReplyEncoder reply, Request request, RespEventLoop loop) {
+        if (request.rooms.size() == 1) {
+            return write(reply, request, 0, 1, false);
+        }
+        RespReplyEncoder written = loop.newReply(reply.isResp3());
+        int rooms = 0;
+        try {
+            for (int i = 0; i < request.rooms.size(); i++) {
+                if (request.unread[i] && written.bytes() > REPLY_BYTES) {
+                    continue;
+                }
+                try {
+                    rooms += write(written, request, i, 0, rooms > 0) ? 1 : 0;
+                } catch (SynapException refused) {
+                    // The events of the other rooms are delivered, so the client has to get them.
+                    if (rooms == 0) {
+                        throw refused;
+                    }
+                }
+            }
+            if (rooms > 0) {
+                RespStreamReader.beginRooms(reply, rooms);
+                reply.append(written);
+            }
+        } catch (Throwable failed) {
+            written.discard();
+            throw failed;
+        }
+        return rooms > 0;
+    }
+
+    /** Writes the reply of a command that has waited: the events of the first room that has any. */
+    private boolean answerWaiting(RespReplyEncoder reply, Request request, boolean last) {
+        for (int i = 0; i < request.rooms.size(); i++) {
+            boolean isGone = reader.open(request.rooms.get(i)) == null;
+            reader.close();
+            if (isGone) {
+                reply.error("UNBLOCKED the stream key no longer exists");
+                return true;
+            }
+            if (request.unread[i] && write(reply, request, i, 1, false)) {
+                return true;
+            }
+        }
+        if (last) {
+            reply.nullArray();
+        }
+        return last;
+    }
+
+    /**
+     * Delivers a room's events and writes them; returns false when the room has none.
+     *
+     * @param rooms the number of rooms with which to begin the reply; 0 if the caller does it
+     * @param hasOthers whether the reply contains deliveries of other rooms, which an error would lose
+     */
+    private boolean write(RespReplyEncoder reply, Request request, int index, int rooms, boolean hasOthers) {
+        byte[] room = request.rooms.get(index);
+        roomName.set(room);
+        groupName.set(request.group);
+        if (request.unread[index] && !hasUnread()) {
+            return false;
+        }
+        DeliveryCopyBuffer batch = scope.batch(roomName, request.countMax);
+        OperationOutcome outcome = deliver(request, index, batch);
+        ErrorCode rejection = outcome.rejection();
+        if (rejection != null && !hasOthers) {
+            throw new SynapException(rejection);
+        }
+        boolean any = rejection == null && (batch.count() > 0 || !request.unread[index]);
+        if (any) {
+            if (rooms > 0) {
+                RespStreamReader.beginRooms(reply, rooms);
+            }
+            RespStreamReader.beginRoom(reply);
+            reply.bulk(room);
+            write(reply, batch);
+        }
+        batch.clear();
+        return any;
+    }
+
+    /** Whether the group can deliver events. Without this check, a command that gets none would create its consumer. */
+    private boolean hasUnread() {
+        try {
+            StreamRoom room = reader.open(roomName);
+            @Nullable SharedConsumerGroup group = RespConsumerGroupContext.find(room, groupName);
+            if (room == null || group == null) {
+                throw new SynapException(ErrorCode.GROUP_NOT_FOUND, GROUP_GONE);
+            }
+            return group.availableCount() > 0 || room.ceiling(group.cursor()) >= 0;
+        } finally {
+            reader.close();
+        }
+    }
+
+    private OperationOutcome deliver(Request request, int index, DeliveryCopyBuffer batch) {
+        SharedGroupDeliveryService deliveries = scope.commands().deliveries();
+        consumerName.set(request.consumer);
+        return request.unread[index]
+                ? deliveries.read(roomName, groupName, consumerName, request.countMax, request.noAck, 0, batch)
+                : deliveries.reread(
+                        roomName,
+                        groupName,
+                        consumerName,
+                        request.millis[index],
+                        request.sequences[index],
+                        request.countMax,
+                        batch);
+    }
+
+    private void write(RespReplyEncoder reply, DeliveryCopyBuffer batch) {
+        reply.array(batch.count());
+        for (int i = 0; i < batch.count(); i++) {
+            int event = batch.event(i);
+            if (event < 0) {
+                RespStreamEntryWriter.removed(reply, batch.millis(i), batch.sequence(i));
+            } else {
+                reader.events().event(reply, batch.events(), event);
+            }
+        }
+    }
+}

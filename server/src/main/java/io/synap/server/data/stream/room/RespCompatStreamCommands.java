@@ -1,0 +1,146 @@
+package io.synap.server.data.stream.room;
+
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.StreamService;
+import io.synap.server.data.stream.event.RespStreamReader;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The commands of the hivellm/synap-compatible API on rooms: SCREATE, SGETORCREATE, SREAD, and SPUBLISH with an event.
+ * Payloads are stored as JSON text without a change. Confined to one event loop.
+ */
+final class RespCompatStreamCommands {
+    private static final int READ_EVENTS_DEFAULT = 100;
+    private static final int READ_EVENTS_MAX = 1000;
+    private static final int READ_BYTES_MAX = 1024 * 1024;
+    private static final Settings UNCHANGED = new Settings(null, null, null, null);
+
+    private final StreamService rooms;
+    private final RespStreamReader reader;
+    private final StreamLimits limits;
+    private final EventCopyBuffer batch;
+    private final EventFieldCursor fields = new EventFieldCursor();
+
+    RespCompatStreamCommands(StreamService rooms, RespStreamReader reader, StreamLimits limits) {
+        this.rooms = rooms;
+        this.reader = reader;
+        this.batch = new EventCopyBuffer(reader.access());
+        this.limits = limits;
+    }
+
+    void register(RespCommandTable table) {
+        table.add("SCREATE", call -> {
+            if (!call.rejected(create(call, Mode.CREATE))) {
+                call.reply().ok();
+            }
+        });
+        table.add("SGETORCREATE", call -> {
+            OperationOutcome outcome = create(call, Mode.EITHER);
+            if (!call.rejected(outcome)) {
+                call.reply().simple(outcome.number() == 1 ? "CREATED" : "EXISTS");
+            }
+        });
+        table.add("SREAD", this::read);
+    }
+
+    private OperationOutcome create(RespCommandContext call, Mode mode) {
+        NativeRange room = call.nameAt(1);
+        // As over HTTP, a key with the name is not in the way.
+        boolean isMissing = reader.open(room.toArray()) == null;
+        reader.close();
+        if (isMissing) {
+            limits.ensureRoom(call.loop().node().engine());
+        }
+        return rooms.configure(room, mode, UNCHANGED);
+    }
+
+    /** SPUBLISH room event data: replies with the event's offset. */
+    void publish(RespCommandContext call) {
+        call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
+        rooms.beginAppend(call.nameAt(1), false);
+        rooms.beginEvent();
+        rooms.field(EventFields.EVENT, call.argument(2));
+        rooms.field(EventFields.DATA, call.argument(3));
+        OperationOutcome outcome = rooms.append(event -> {});
+        if (!call.rejected(outcome)) {
+            call.reply().integer(outcome.itemNumber(0));
+        }
+    }
+
+    /** SREAD room subscriber offset [limit]: an offset after the last event gives an empty reply. */
+    private void read(RespCommandContext call) {
+        long from = call.integer(3);
+        long limit = call.count() > 4 ? call.integer(4) : READ_EVENTS_DEFAULT;
+        if (from < 0 || limit < 1) {
+            throw new SynapException(ErrorCode.OFFSET_OUT_OF_RANGE);
+        }
+        int most = (int) Math.min(limit, READ_EVENTS_MAX);
+        StreamRoom room = reader.openToRead(call.nameAt(1));
+        try {
+            if (room == null) {
+                throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
+            }
+            batch.begin(reader.access().openShard().streams(), most, READ_BYTES_MAX);
+            if (from < room.nextOffset()) {
+                var _ = room.read(from, room.nextOffset() - 1, most, READ_BYTES_MAX, batch);
+            }
+        } finally {
+            reader.close();
+        }
+        write(call.reply());
+        batch.clear();
+    }
+
+    private void write(RespReplyEncoder reply) {
+        reply.array(batch.count());
+        for (int i = 0; i < batch.count(); i++) {
+            reply.map(5);
+            reply.bulk("id");
+            reply.bulk(StreamIdCodec.text(batch.millis(i), batch.sequence(i)));
+            reply.bulk("offset");
+            reply.integer(batch.offset(i));
+            reply.bulk("event");
+            reply.bulk(seek(i, EventFields.EVENT) ? value() : new byte[0]);
+            reply.bulk("data");
+            reply.bulk(data(i));
+            reply.bulk("timestamp");
+            reply.integer(batch.time(i));
+        }
+    }
+
+    private boolean seek(int index, int code) {
+        return fields.of(batch.fields(index), batch.fieldsLength(index)).seek(code);
+    }
+
+    private byte[] value() {
+        return RawMemory.toArray(fields.valueAddress(), fields.valueLength());
+    }
+
+    /** The JSON text; a value that was stored as a plain string gets quotes. */
+    private byte[] data(int index) {
+        if (seek(index, EventFields.DATA_TEXT)) {
+            String text = new String(value(), StandardCharsets.UTF_8);
+            String quoted = '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+            return quoted.getBytes(StandardCharsets.UTF_8);
+        }
+        return seek(index, EventFields.DATA) ? value() : "null".getBytes(StandardCharsets.US_ASCII);
+    }
+}

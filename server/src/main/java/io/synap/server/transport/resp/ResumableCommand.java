@@ -1,0 +1,14 @@
+package io.synap.server.transport.resp;
+
+/** The work of a long command, see {@link RespCommandContext#run}. Confined to one event loop. No lock is held between two steps. */
+public interface ResumableCommand extends AutoCloseable {
+    /** How many items a step should handle. */
+    int ITEMS = 256;
+
+    /** Does a part of the work. The last step writes the reply and returns true. */
+    boolean step(RespCommandContext request);
+
+    /** Releases what it holds, also if the command ends early. */
+    @Override
+    void close();
+}

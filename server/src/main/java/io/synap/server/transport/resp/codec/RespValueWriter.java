@@ -1,0 +1,32 @@
+package io.synap.server.transport.resp.codec;
+
+import java.util.List;
+import java.util.Map;
+
+/** Writes values of several types, such as statistics. Stateless. */
+public final class RespValueWriter {
+    private RespValueWriter() {}
+
+    /** Writes a text, a whole number, a boolean as 1 or 0, or a list or map of these. */
+    public static void write(RespReplyEncoder reply, Object value) {
+        switch (value) {
+            case String text -> reply.bulk(text);
+            case Boolean flag -> reply.integer(flag);
+            case Number number -> reply.integer(number.longValue());
+            case List<?> list -> {
+                reply.array(list.size());
+                for (Object each : list) {
+                    write(reply, each);
+                }
+            }
+            case Map<?, ?> map -> {
+                reply.map(map.size());
+                map.forEach((name, each) -> {
+                    reply.bulk(String.valueOf(name));
+                    write(reply, each);
+                });
+            }
+            default -> throw new IllegalArgumentException("no form for " + value.getClass());
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.account.User;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionGrant;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.command.AclPermissions.Keys;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules of one ACL SETUSER. Confined to one thread. Rules that this server cannot follow exactly are refused, so that no
+ * user has other rights than the rules say.
+ */
+final class AclRuleParser {
+    private static final String SUPPORTED =
+            "supported are on, off, >password, <password, resetpass, ~pattern, %R~pattern, %W~pattern, allkeys,"
+                + " resetkeys, &pattern, allchannels, resetchannels, +@all, +@read, +@write, +@admin, each with - too,"
+                + " -@dangerous, allcommands, nocommands and reset";
+
+    private @Nullable Boolean enabled;
+    private @Nullable String password;
+    private @Nullable String removedPassword;
+    private boolean withoutPassword;
+    private boolean changesRights;
+    private boolean deniesDangerous;
+
+    /** A category that was added after the last {@code -@dangerous}. In Redis it would allow some dangerous commands again. */
+    private @Nullable String addedCategory;
+
+    /** Whether keys or channels were added, which are worth nothing without commands. */
+    private boolean adds;
+
+    private Set<Permission> commands = EnumSet.noneOf(Permission.class);
+    private final Set<Keys> keys = new LinkedHashSet<>();
+    private final Set<String> channels = new LinkedHashSet<>();
+    private final List<PermissionGrant> others = new ArrayList<>();
+
+    /** @param present the rights before */
+    AclRuleParser(AclPermissions present) {
+        if (!present.commands().isEmpty()) {
+            commands = EnumSet.copyOf(present.commands());
+        }
+        keys.addAll(present.keys());
+        channels.addAll(present.channels());
+        others.addAll(present.others());
+        deniesDangerous = present.deniesDangerous();
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT if the rule is not supported */
+    void add(String rule) {
+        String word = rule.toLowerCase(Locale.ROOT);
+        switch (word) {
+            case "on" -> enabled = true;
+            case "off" -> enabled = false;
+            case "resetpass" -> {
+                password = null;
+                withoutPassword = true;
+            }
+            case "allkeys" -> addKeys("~*");
+            case "allchannels" -> addChannel(AclPermissions.ALL);
+            case "resetkeys" -> {
+                changesRights = true;
+                keys.clear();
+            }
+            case "resetchannels" -> {
+                changesRights = true;
+                channels.clear();
+            }
+            case "allcommands" -> addCommands("+@all");
+            case "nocommands" -> addCommands("-@all");
+            case PermissionGrant.DENY_DANGEROUS -> {
+                changesRights = true;
+                deniesDangerous = true;
+                addedCategory = null;
+                commands.remove(Permission.ADMIN);
+            }
+            case "reset" -> reset();
+            default -> addWithSign(rule);
+        }
+    }
+
+    private void reset() {
+        enabled = false;
+        password = null;
+        withoutPassword = true;
+        changesRights = true;
+        deniesDangerous = false;
+        commands.clear();
+        keys.clear();
+        channels.clear();
+        others.clear();
+    }
+
+    private void addWithSign(String rule) {
+        if (!rule.startsWith(">") && !rule.startsWith("<") && rule.chars().anyMatch(Character::isWhitespace)) {
+            // ACL LIST separates rules by spaces.
+            throw refused(rule, "a pattern with spaces needs a grant, as user.change takes it");
+        }
+        switch (rule.isEmpty() ? ' ' : rule.charAt(0)) {
+            case '>' -> {
+                if (password != null) {
+                    throw refused(rule, "a user has one password");
+                }
+                password = rule.substring(1);
+            }
+            case '<' -> removedPassword = rule.substring(1);
+            case '~', '%' -> addKeys(rule);
+            case '&' -> addChannel(rule.substring(1));
+            case '+', '-' -> addCommands(rule);
+            default -> throw refused(rule, SUPPORTED);
+        }
+    }
+
+    private void addKeys(String rule) {
+        int tilde = rule.indexOf('~');
+        Set<Permission> modes = EnumSet.noneOf(Permission.class);
+        for (char mode :
+                rule.substring(0, Math.max(0, tilde)).toUpperCase(Locale.ROOT).toCharArray()) {
+            switch (mode) {
+                case 'R' -> modes.add(Permission.READ);
+                case 'W' -> modes.addAll(AclPermissions.WRITE);
+                case '%' -> {}
+                default -> throw refused(rule, SUPPORTED);
+            }
+        }
+        if (tilde < 0 || (tilde > 0 && modes.isEmpty())) {
+            throw refused(rule, SUPPORTED);
+        }
+        if (tilde == 0) {
+            modes.add(Permission.READ);
+            modes.addAll(AclPermissions.WRITE);
+        }
+        changesRights = true;
+        adds = true;
+        Keys added = new Keys(rule.substring(tilde + 1), modes);
+        keys.remove(added);
+        keys.add(added);
+    }
+
+    private void addChannel(String pattern) {
+        changesRights = true;
+        adds = true;
+        channels.remove(pattern);
+        channels.add(pattern);
+    }
+
+    private void addCommands(String rule) {
+        Set<Permission> category = switch (rule.substring(1).toLowerCase(Locale.ROOT)) {
+            case "@all" -> AclPermissions.EVERYTHING;
+            case "@read" -> EnumSet.of(Permission.READ);
+            case "@write" -> AclPermissions.WRITE;
+            case "@admin" -> EnumSet.of(Permission.ADMIN);
+            default ->
+                throw refused(
+                        rule,
+                        "permissions are for categories: @all, @read, @write, @admin and -@dangerous, not for"
+                                + " commands");
+        };
+        changesRights = true;
+        deniesDangerous &= !category.equals(AclPermissions.EVERYTHING);
+        if (rule.charAt(0) == '+') {
+            addedCategory = rule;
+            commands.addAll(category);
+        } else {
+            commands.removeAll(category);
+            if (commands.isEmpty()) {
+                // Keys and channels of a user without commands need not be stored.
+                adds = false;
+                others.clear();
+            }
+        }
+    }
+
+    private static SynapException refused(String rule, String reason) {
+        String shown = rule.startsWith(">") || rule.startsWith("<") ? rule.substring(0, 1) + "…" : rule;
+        return RespCommandContext.error("Error in ACL SETUSER modifier '" + shown + "': " + reason);
+    }
+
+    /** The password that the user gets, if it gets one. */
+    Optional<String> password() {
+        return Optional.ofNullable(password);
+    }
+
+    /** The password that must be the present one, because it is to be removed. */
+    Optional<String> removedPassword() {
+        return password == null ? Optional.ofNullable(removedPassword) : Optional.empty();
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT if keys are without commands, which could not be stored */
+    void check() {
+        if (deniesDangerous && addedCategory != null) {
+            throw refused(
+                    addedCategory, "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
+        }
+        AclPermissions rights = rights();
+        if (adds && rights.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
+            throw RespCommandContext.error(
+                    "keys and channels need commands in the same ACL SETUSER: +@read, +@write or +@all");
+        }
+        boolean needsNames = !commands.isEmpty() && !commands.contains(Permission.ADMIN);
+        if (changesRights && needsNames && keys.isEmpty() && channels.isEmpty() && others.isEmpty()) {
+            throw RespCommandContext.error(
+                    "+@read and +@write need keys or channels in the same ACL SETUSER: ~pattern or &pattern");
+        }
+    }
+
+    private AclPermissions rights() {
+        return new AclPermissions(commands, List.copyOf(keys), List.copyOf(channels), others, deniesDangerous);
+    }
+
+    /** The user after these rules. Rules on rights replace roles by what they grant. */
+    User applyTo(User user) {
+        User changed = changesRights ? user.withRights(List.of(), rights().grants()) : user;
+        Boolean now = enabled;
+        changed = now == null ? changed : changed.withEnabled(now);
+        boolean removes = withoutPassword || removedPassword().isPresent();
+        return removes && password == null ? changed.withPassword("") : changed;
+    }
+}

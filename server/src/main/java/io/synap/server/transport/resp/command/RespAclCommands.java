@@ -1,0 +1,293 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.account.AccountDirectory;
+import io.synap.server.core.account.AccountWriter;
+import io.synap.server.core.account.AccountWriter.Author;
+import io.synap.server.core.account.User;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.transport.resp.AclLog;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+import io.synap.server.transport.resp.SuspendedCommand;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/** ACL: users in Redis' format, see {@link AclRuleParser}. Confined to one event loop. */
+final class RespAclCommands {
+    private static final String DEFAULT_USER = "default";
+    private static final List<String> CATEGORIES = List.of("all", "read", "write", "admin", "dangerous");
+    private static final int REFUSALS_SHOWN = 10;
+    private static final int BITS_DEFAULT = 256;
+    private static final int BITS_MAX = 4096;
+    private static final int BITS_OF_DIGIT = 4;
+
+    private final AccountAuthenticator accounts;
+    private final SecureRandom random = new SecureRandom();
+
+    RespAclCommands(AccountAuthenticator accounts) {
+        this.accounts = accounts;
+    }
+
+    void register(RespCommandTable table) {
+        SubcommandDispatcher acl = new SubcommandDispatcher("ACL");
+        acl.add("WHOAMI", 2, "Return the name of this connection's user.", RespAclCommands::whoAmI);
+        acl.add("CAT", -2, "List categories, or the commands of one.", RespAclCommands::categories);
+        acl.add("GENPASS", -2, "Return a random password.", this::newPassword);
+        acl.add("USERS", 2, "List the names of users.", administering(this::users));
+        acl.add("LIST", 2, "List users with their rules.", administering(this::list));
+        acl.add("GETUSER", 3, "Return the rules of a user.", administering(this::getUser));
+        acl.add("SETUSER", -3, "Create or change a user.", changing(this::setUser));
+        acl.add("DELUSER", -3, "Remove users.", changing(this::removeUsers));
+        acl.add("LOG", -2, "List the latest refusals, or RESET the list.", administering(RespAclCommands::log));
+        acl.add(
+                "SAVE",
+                2,
+                "Accepted; users are stored when they change.",
+                administering(call -> call.reply().ok()));
+        table.add("ACL", acl);
+    }
+
+    private static RespCommandHandler administering(RespCommandHandler handler) {
+        return call -> {
+            if (!call.connection().client().identity().rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
+                throw new SynapException(
+                        ErrorCode.NO_PERMISSION, "missing permission: admin on admin, for '" + call.name() + "'");
+            }
+            handler.execute(call);
+        };
+    }
+
+    /** Access control cannot refuse these on a replica, because it does not know subcommands. */
+    private static RespCommandHandler changing(RespCommandHandler handler) {
+        return administering(call -> {
+            call.access().ensureServing();
+            handler.execute(call);
+        });
+    }
+
+    private static void whoAmI(RespCommandContext call) {
+        call.reply().bulk(call.connection().client().user());
+    }
+
+    private static void log(RespCommandContext call) {
+        AclLog log = call.loop().shared().aclLog();
+        if (call.count() > 3) {
+            throw SubcommandDispatcher.wrongArguments(call, "ACL");
+        }
+        if (call.count() == 3 && call.is(2, "RESET")) {
+            log.clear();
+            call.reply().ok();
+            return;
+        }
+        long count = call.count() == 3 ? Math.max(0, call.integer(2)) : REFUSALS_SHOWN;
+        log.write(call.reply(), count, call.loop().node().clock().millis());
+    }
+
+    private static void categories(RespCommandContext call) {
+        if (call.count() > 3) {
+            throw RespCommandContext.syntax();
+        }
+        List<String> names =
+                call.count() == 2 ? CATEGORIES : commandsOf(call.text(2).toLowerCase(Locale.ROOT));
+        call.reply().array(names.size());
+        names.forEach(call.reply()::bulk);
+    }
+
+    private static List<String> commandsOf(String category) {
+        if (!CATEGORIES.contains(category)) {
+            throw RespCommandContext.error("Unknown category '" + category + "'");
+        }
+        return CommandCatalogue.ALL.stream()
+                .filter(spec -> !spec.redisName().isEmpty() && isIn(spec, category))
+                .map(spec -> spec.redisName().toLowerCase(Locale.ROOT))
+                .toList();
+    }
+
+    private static boolean isIn(CommandSpec spec, String category) {
+        return category.equals("all")
+                || (category.equals("dangerous") && spec.isDangerous())
+                || spec.needs().stream()
+                        .map(each -> each == Permission.CONFIGURE ? Permission.WRITE : each)
+                        .map(each -> each == Permission.INSPECT ? Permission.READ : each)
+                        .anyMatch(each -> each.text().equals(category));
+    }
+
+    private void newPassword(RespCommandContext call) {
+        long bits = call.count() == 2 ? BITS_DEFAULT : call.integer(2);
+        if (bits < 1 || bits > BITS_MAX) {
+            throw RespCommandContext.error(
+                    "ACL GENPASS argument must be the number of bits for the output password, a positive number"
+                            + " up to " + BITS_MAX);
+        }
+        int digits = Math.toIntExact((bits + BITS_OF_DIGIT - 1) / BITS_OF_DIGIT);
+        byte[] bytes = new byte[(digits + 1) / 2];
+        random.nextBytes(bytes);
+        call.reply().bulk(HexFormat.of().formatHex(bytes).substring(0, digits));
+    }
+
+    private List<User> sorted() {
+        return accounts.directory().users().stream()
+                .sorted(Comparator.comparing(User::name))
+                .toList();
+    }
+
+    /** Without accounts, the default user of Redis is what clients are. */
+    private boolean isOpen() {
+        return accounts.guest().isValid();
+    }
+
+    private void users(RespCommandContext call) {
+        List<String> names = isOpen()
+                ? List.of(DEFAULT_USER)
+                : sorted().stream().map(User::name).toList();
+        call.reply().array(names.size());
+        names.forEach(call.reply()::bulk);
+    }
+
+    private void list(RespCommandContext call) {
+        List<String> lines = isOpen()
+                ? List.of("user default on nopass ~* &* +@all")
+                : sorted().stream().map(this::describe).toList();
+        call.reply().array(lines.size());
+        lines.forEach(call.reply()::bulk);
+    }
+
+    private String describe(User user) {
+        AclPermissions rights = rightsOf(user);
+        Stream<String> rules = Stream.of(
+                "user " + user.name(),
+                user.enabled() ? "on" : "off",
+                rights.keyRules(),
+                rights.channels().isEmpty() ? "resetchannels" : rights.channelRules(),
+                rights.commandRules(),
+                rights.others().isEmpty() ? "" : "(" + String.join(" ", rights.otherRules()) + ")");
+        return String.join(" ", rules.filter(rule -> !rule.isEmpty()).toList());
+    }
+
+    private AclPermissions rightsOf(User user) {
+        return AclPermissions.of(accounts.directory().grantsOf(user));
+    }
+
+    private void getUser(RespCommandContext call) {
+        String name = call.utf8(2);
+        User user = accounts.directory().user(name);
+        if (user != null) {
+            describe(call.reply(), user.enabled(), !user.password().isEmpty(), rightsOf(user), user.roles());
+        } else if (isOpen() && name.equals(DEFAULT_USER)) {
+            describe(call.reply(), true, false, AclPermissions.FULL, List.of());
+        } else {
+            call.reply().nullArray();
+        }
+    }
+
+    private void describe(
+            RespReplyEncoder reply, boolean enabled, boolean hasPassword, AclPermissions rights, List<String> roles) {
+        reply.map(8);
+        reply.bulk("flags");
+        List<String> flags = new ArrayList<>(List.of(enabled ? "on" : "off"));
+        if (!hasPassword && isOpen()) {
+            flags.add("nopass");
+        }
+        reply.set(flags.size());
+        flags.forEach(reply::simple);
+        reply.bulk("passwords");
+        // Redis shows hashes here; clients only count them.
+        texts(reply, hasPassword ? List.of("(hidden)") : List.of());
+        reply.field("commands", rights.commandRules());
+        reply.field("keys", rights.keyRules());
+        reply.field("channels", rights.channelRules());
+        reply.bulk("selectors");
+        reply.array(0);
+        reply.bulk("roles");
+        texts(reply, roles);
+        reply.bulk("grants");
+        texts(reply, rights.otherRules());
+    }
+
+    private static void texts(RespReplyEncoder reply, List<String> texts) {
+        reply.array(texts.size());
+        texts.forEach(reply::bulk);
+    }
+
+    private void setUser(RespCommandContext call) {
+        String name = call.utf8(2);
+        List<String> words = new ArrayList<>();
+        for (int i = 3; i < call.count(); i++) {
+            words.add(call.utf8(i));
+        }
+        AccountDirectory now = accounts.directory();
+        User present = now.user(name);
+        AclRuleParser rules = parse(words, present == null ? AclPermissions.NONE : rightsOf(present));
+        AccountWriter changes = accounts.changes();
+        Author by = author(call);
+        CompletionStage<?> checked = rules.removedPassword()
+                .<CompletionStage<?>>map(password -> changes.requirePassword(name, password))
+                .orElse(CompletableFuture.completedStage(null));
+        answer(
+                call,
+                checked.thenCompose(_ -> changes.putUser(
+                        by,
+                        name,
+                        rules.password().orElse(""),
+                        user -> parse(words, rightsOf(user)).applyTo(user))),
+                (reply, _) -> reply.ok());
+    }
+
+    private static AclRuleParser parse(List<String> words, AclPermissions present) {
+        AclRuleParser rules = new AclRuleParser(present);
+        words.forEach(rules::add);
+        rules.check();
+        return rules;
+    }
+
+    private static Author author(RespCommandContext call) {
+        return new Author(
+                call.connection().client().identity().user(),
+                call.connection().client().who().host());
+    }
+
+    private void removeUsers(RespCommandContext call) {
+        CompletionStage<Integer> removed = CompletableFuture.completedStage(0);
+        Author by = author(call);
+        for (int i = 2; i < call.count(); i++) {
+            String name = call.utf8(i);
+            if (accounts.directory().user(name) != null) {
+                removed = removed.thenCompose(
+                        count -> accounts.changes().removeUser(by, name).thenApply(_ -> count + 1));
+            }
+        }
+        answer(call, removed, RespReplyEncoder::integer);
+    }
+
+    /** Answers when a change has completed. The connection executes nothing else in the meantime. */
+    private static <T> void answer(
+            RespCommandContext call, CompletionStage<T> change, BiConsumer<RespReplyEncoder, T> answer) {
+        SuspendedCommand suspension = call.connection().suspend();
+        change.whenComplete((result, failure) -> suspension.completeFromAnywhere(reply -> {
+            if (failure == null) {
+                answer.accept(reply, result);
+            } else {
+                Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+                reply.error(cause instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL));
+            }
+        }));
+    }
+}

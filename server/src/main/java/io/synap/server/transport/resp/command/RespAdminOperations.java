@@ -1,0 +1,42 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.server.cluster.replica.ReplicationAdmin;
+import io.synap.server.core.account.AccountAuthenticator;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/** The operations of the whole server that administrative commands need. Thread-safe. */
+public interface RespAdminOperations {
+    /** The settings whose names in Redis match the glob, which is in lower case, with their values. */
+    Map<String, String> configGet(String glob);
+
+    /**
+     * Changes settings by their names in Redis, all or none.
+     *
+     * @param pairs alternating names and values
+     * @param mayWait false if the result must be complete at once; a cluster commits replicated settings afterwards then
+     * @return the error line without its leading minus, or empty on success
+     */
+    CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait);
+
+    /** Adds lines to a section of INFO, whose name is in lower case. */
+    default void info(String section, BiConsumer<String, Object> line) {}
+
+    /** Takes a snapshot; completes when it is on disk. */
+    Future<Void> snapshotNow();
+
+    /** When the last snapshot was complete, milliseconds since 1970; 0 if there is none. */
+    long lastSnapshotMillis();
+
+    /** Users, API keys and roles. */
+    AccountAuthenticator accounts();
+
+    ReplicationAdmin replication();
+
+    /** Starts a clean shutdown, optionally after a snapshot. */
+    void shutdown(boolean snapshot);
+}

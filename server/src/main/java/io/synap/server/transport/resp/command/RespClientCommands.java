@@ -1,0 +1,328 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.core.node.ClientRegistry;
+import io.synap.server.core.security.Permission;
+import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.transport.resp.ClientPause;
+import io.synap.server.transport.resp.RespClientListEntry;
+import io.synap.server.transport.resp.RespClientState;
+import io.synap.server.transport.resp.RespClientState.ReplyMode;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespConnection;
+import io.synap.server.transport.resp.RespSharedState;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+import io.synap.server.transport.resp.SuspendedCommand;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** CLIENT: shows, changes and closes connections. Confined to one event loop. */
+final class RespClientCommands {
+    /** The maximum length of the names that a client gives itself; they stay on the heap. */
+    private static final int NAME_BYTES_MAX = 1024;
+
+    private final RespSharedState shared;
+    private final AccountAuthenticator accounts;
+
+    RespClientCommands(RespSharedState shared, AccountAuthenticator accounts) {
+        this.shared = shared;
+        this.accounts = accounts;
+    }
+
+    void register(RespCommandTable table) {
+        SubcommandDispatcher client = new SubcommandDispatcher("CLIENT");
+        client.add(
+                "ID",
+                2,
+                "Return the id of this connection.",
+                call -> call.reply().integer(state(call).id()));
+        client.add("INFO", 2, "Describe this connection.", this::info);
+        client.add("LIST", -2, "Describe all connections.", forAdmins(this::list));
+        client.add("GETNAME", 2, "Return this connection's name.", RespClientCommands::getName);
+        client.add("SETNAME", 3, "Name this connection.", RespClientCommands::setName);
+        client.add("SETINFO", 4, "Set the name or version of the client library.", RespClientCommands::setInfo);
+        client.add("KILL", -3, "Close connections.", forAdmins(this::kill));
+        client.add("NO-EVICT", 3, "Accepted; connections are not evicted.", RespClientCommands::onOrOff);
+        client.add("NO-TOUCH", 3, "Accepted; it has no effect.", RespClientCommands::onOrOff);
+        client.add("REPLY", 3, "Turn replies on or off.", RespClientCommands::reply);
+        RespTrackingCommands.register(client);
+        client.add("UNBLOCK", -3, "Unblock a waiting connection.", forAdmins(this::unblock));
+        client.add("PAUSE", -3, "Pause all commands, or only those that write.", forAdmins(this::pause));
+        client.add("UNPAUSE", 2, "End the pause.", forAdmins(this::unpause));
+        table.add("CLIENT", client);
+    }
+
+    private static RespClientState state(RespCommandContext call) {
+        return call.connection().client();
+    }
+
+    static String checkedName(String name) {
+        return printable(name, "Client names");
+    }
+
+    private static String printable(String text, String what) {
+        if (text.length() > NAME_BYTES_MAX) {
+            throw RespCommandContext.error(what + " cannot be longer than " + NAME_BYTES_MAX + " bytes.");
+        }
+        if (text.chars().anyMatch(each -> each < '!' || each > '~')) {
+            throw RespCommandContext.error(what + " cannot contain spaces, newlines or special characters.");
+        }
+        return text;
+    }
+
+    private static void getName(RespCommandContext call) {
+        String name = state(call).name();
+        if (name.isEmpty()) {
+            call.reply().nullBulk();
+        } else {
+            call.reply().bulk(name);
+        }
+    }
+
+    private static void setName(RespCommandContext call) {
+        state(call).name(checkedName(call.text(2)));
+        call.reply().ok();
+    }
+
+    private static void setInfo(RespCommandContext call) {
+        String value = printable(call.text(3), call.text(2).toLowerCase(Locale.ROOT));
+        if (call.is(2, "LIB-NAME")) {
+            state(call).libraryName(value);
+        } else if (call.is(2, "LIB-VER")) {
+            state(call).libraryVersion(value);
+        } else {
+            throw RespCommandContext.error("Unrecognized option '" + call.text(2) + "'");
+        }
+        call.reply().ok();
+    }
+
+    private static void onOrOff(RespCommandContext call) {
+        if (!call.is(2, "ON") && !call.is(2, "OFF")) {
+            throw RespCommandContext.syntax();
+        }
+        call.reply().ok();
+    }
+
+    private static void reply(RespCommandContext call) {
+        if (call.is(2, "ON")) {
+            state(call).replyMode(ReplyMode.ON);
+            call.reply().ok();
+        } else if (call.is(2, "OFF")) {
+            state(call).replyMode(ReplyMode.OFF);
+        } else if (call.is(2, "SKIP")) {
+            if (state(call).replyMode() == ReplyMode.ON) {
+                state(call).replyMode(ReplyMode.SKIP_NEXT);
+            }
+        } else {
+            throw RespCommandContext.syntax();
+        }
+    }
+
+    private void unblock(RespCommandContext call) {
+        if (call.count() > 4) {
+            throw SubcommandDispatcher.wrongArguments(call, "CLIENT");
+        }
+        if (call.count() == 4 && !call.is(3, "TIMEOUT") && !call.is(3, "ERROR")) {
+            throw RespCommandContext.error("CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+        }
+        RespConnection connection = shared.clients().byId(call.integer(2));
+        boolean withError = call.count() == 4 && call.is(3, "ERROR");
+        call.reply().integer(connection != null && connection.stops().unblock(withError) ? 1 : 0);
+    }
+
+    private void pause(RespCommandContext call) {
+        if (call.count() > 4) {
+            throw SubcommandDispatcher.wrongArguments(call, "CLIENT");
+        }
+        boolean all = call.count() == 3 || call.is(3, "ALL");
+        if (!all && !call.is(3, "WRITE")) {
+            throw RespCommandContext.error("CLIENT PAUSE mode must be WRITE or ALL");
+        }
+        long now = call.access().now();
+        shared.pause(new ClientPause(now + call.timeoutMillis(2), all), now);
+        call.loop().pauses().refresh();
+        if (call.isAtomic()) {
+            call.reply().ok();
+            return;
+        }
+        SuspendedCommand waiting = call.connection().suspend();
+        // Batches of other event loops may have started before the pause. The reply is sent when they have ended.
+        shared.onceBatchesEnd(() -> waiting.completeFromAnywhere(RespReplyEncoder::ok));
+    }
+
+    private void unpause(RespCommandContext call) {
+        shared.unpause();
+        call.loop().pauses().refresh();
+        call.reply().ok();
+    }
+
+    /** A subcommand about the connections of others. */
+    private static RespCommandHandler forAdmins(RespCommandHandler subcommand) {
+        return call -> {
+            call.allowed().rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
+            subcommand.execute(call);
+        };
+    }
+
+    private void info(RespCommandContext call) {
+        call.reply()
+                .verbatim(RespClientListEntry.describe(
+                                call.connection(), call.access().now()) + "\n");
+    }
+
+    private void list(RespCommandContext call) {
+        Predicate<RespClientState> wanted = each -> true;
+        if (call.count() == 4 && call.is(2, "TYPE")) {
+            wanted = ofType(call, 3);
+        } else if (call.count() > 3 && call.is(2, "ID")) {
+            List<Long> ids = new ArrayList<>();
+            for (int i = 3; i < call.count(); i++) {
+                ids.add(clientId(call, i, "Invalid client ID"));
+            }
+            wanted = each -> ids.contains(each.id());
+        } else if (call.count() != 2) {
+            throw RespCommandContext.syntax();
+        }
+        StringBuilder text = new StringBuilder();
+        List<RespConnection> all = new ArrayList<>(shared.clients().all());
+        all.sort(Comparator.comparingLong(each -> each.client().id()));
+        for (RespConnection each : all) {
+            if (wanted.test(each.client())) {
+                text.append(RespClientListEntry.describe(each, call.access().now()))
+                        .append('\n');
+            }
+        }
+        call.reply().verbatim(text.toString());
+    }
+
+    private static Predicate<RespClientState> ofType(RespCommandContext call, int argument) {
+        String type = call.text(argument).toLowerCase(Locale.ROOT);
+        return switch (type) {
+            case "normal" -> each -> !each.isSubscriber();
+            case "pubsub" -> RespClientState::isSubscriber;
+            case "replica", "slave", "master" -> each -> false;
+            default -> throw RespCommandContext.error("Unknown client type '" + call.text(argument) + "'");
+        };
+    }
+
+    private static long clientId(RespCommandContext call, int argument, String complaint) {
+        long id = call.integerOr(argument, 0);
+        if (id < 1) {
+            throw RespCommandContext.error(complaint);
+        }
+        return id;
+    }
+
+    private void kill(RespCommandContext call) {
+        if (call.count() == 3) {
+            killByAddress(call);
+            return;
+        }
+        if (call.count() % 2 != 0) {
+            throw RespCommandContext.syntax();
+        }
+        Predicate<RespConnection> chosen = each -> true;
+        boolean skipMe = true;
+        boolean named = false;
+        boolean filtered = false;
+        for (int i = 2; i < call.count(); i += 2) {
+            if (call.is(i, "SKIPME")) {
+                skipMe = yes(call, i + 1);
+            } else {
+                chosen = chosen.and(filter(call, i));
+                boolean name = call.is(i, "ID") || call.is(i, "ADDR");
+                named |= name;
+                filtered |= !name;
+            }
+        }
+        int killed = 0;
+        for (RespConnection each : shared.clients().all()) {
+            if (chosen.test(each) && !(skipMe && each == call.connection())) {
+                close(call, each);
+                killed++;
+            }
+        }
+        if (killed == 0 && named && !filtered) {
+            killed = killElsewhere(call);
+        }
+        call.reply().integer(killed);
+    }
+
+    /** IDs and addresses also select connections of other transports; the other options do not. */
+    private int killElsewhere(RespCommandContext call) {
+        Predicate<ClientRegistry.Client> chosen = each -> shared.clients().byId(each.id()) == null;
+        for (int i = 2; i < call.count(); i += 2) {
+            String value = call.text(i + 1);
+            if (call.is(i, "ID")) {
+                chosen = chosen.and(each -> Long.toString(each.id()).equals(value));
+            } else if (call.is(i, "ADDR")) {
+                chosen = chosen.and(each -> each.address().equals(value));
+            }
+        }
+        return shared.node().clients().disconnect(chosen);
+    }
+
+    private static boolean yes(RespCommandContext call, int argument) {
+        if (!call.is(argument, "YES") && !call.is(argument, "NO")) {
+            throw RespCommandContext.syntax();
+        }
+        return call.is(argument, "YES");
+    }
+
+    private Predicate<RespConnection> filter(RespCommandContext call, int option) {
+        String value = call.text(option + 1);
+        if (call.is(option, "ID")) {
+            long id = clientId(call, option + 1, "client-id should be greater than 0");
+            return each -> each.client().id() == id;
+        }
+        if (call.is(option, "ADDR")) {
+            return each -> each.client().address().equals(value);
+        }
+        if (call.is(option, "LADDR")) {
+            return each -> each.client().localAddress().equals(value);
+        }
+        if (call.is(option, "TYPE")) {
+            Predicate<RespClientState> type = ofType(call, option + 1);
+            return each -> type.test(each.client());
+        }
+        if (call.is(option, "USER")) {
+            String user = call.utf8(option + 1);
+            if (!user.equals("default") && accounts.directory().user(user) == null) {
+                throw RespCommandContext.error("No such user '" + value + "'");
+            }
+            return each -> each.client().user().equals(user);
+        }
+        throw RespCommandContext.syntax();
+    }
+
+    private void killByAddress(RespCommandContext call) {
+        String address = call.text(2);
+        @Nullable RespConnection found = null;
+        for (RespConnection each : shared.clients().all()) {
+            if (each.client().address().equals(address)) {
+                found = each;
+            }
+        }
+        if (found != null) {
+            close(call, found);
+        } else if (shared.node().clients().disconnect(each -> each.address().equals(address)) == 0) {
+            throw RespCommandContext.error("No such client");
+        }
+        call.reply().ok();
+    }
+
+    private static void close(RespCommandContext call, RespConnection victim) {
+        if (victim == call.connection()) {
+            victim.closeWhenSent();
+        } else {
+            victim.abortFromAnywhere();
+        }
+    }
+}

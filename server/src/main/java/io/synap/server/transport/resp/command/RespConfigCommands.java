@@ -1,0 +1,84 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespSharedState;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** CONFIG: shows and changes settings by their names in Redis. Confined to one event loop. */
+final class RespConfigCommands {
+    private final RespAdminOperations admin;
+    private final RespSharedState shared;
+
+    RespConfigCommands(RespSharedState shared, RespAdminOperations admin) {
+        this.shared = shared;
+        this.admin = admin;
+    }
+
+    void register(RespCommandTable table) {
+        table.add(
+                "CONFIG",
+                new SubcommandDispatcher("CONFIG")
+                        .add("GET", -3, "Return settings that match patterns.", this::get)
+                        .add("SET", -4, "Change settings.", this::set)
+                        .add("RESETSTAT", 2, "Reset the statistics.", this::resetStatistics)
+                        .add(
+                                "REWRITE",
+                                2,
+                                "Refused: the server does not change its configuration file.",
+                                RespConfigCommands::rewrite));
+    }
+
+    private void get(RespCommandContext call) {
+        Map<String, String> found = new LinkedHashMap<>();
+        for (int i = 2; i < call.count(); i++) {
+            found.putAll(admin.configGet(call.text(i).toLowerCase(Locale.ROOT)));
+        }
+        // The configuration has 0 where the system selected the port.
+        found.computeIfPresent("port", (name, configured) -> Integer.toString(shared.port()));
+        RespReplyEncoder reply = call.reply();
+        reply.map(found.size());
+        found.forEach((name, value) -> {
+            reply.bulk(name);
+            reply.bulk(value);
+        });
+    }
+
+    private void set(RespCommandContext call) {
+        if (call.count() % 2 != 0) {
+            throw call.arity();
+        }
+        List<String> pairs = new ArrayList<>(call.count() - 2);
+        for (int i = 2; i < call.count(); i++) {
+            pairs.add(call.text(i));
+        }
+        CompletableFuture<Optional<String>> result =
+                admin.configSet(pairs, !call.access().isInTransaction());
+        if (result.isDone() && !result.isCompletedExceptionally()) {
+            answer(call.reply(), result.resultNow());
+        } else {
+            call.caller().suspend().completeAfter(result, RespConfigCommands::answer);
+        }
+    }
+
+    private static void answer(RespReplyEncoder reply, Optional<String> error) {
+        error.ifPresentOrElse(reply::error, reply::ok);
+    }
+
+    private void resetStatistics(RespCommandContext call) {
+        shared.statistics().reset();
+        call.reply().ok();
+    }
+
+    private static void rewrite(RespCommandContext call) {
+        throw RespCommandContext.error("The server is running without a config file");
+    }
+}

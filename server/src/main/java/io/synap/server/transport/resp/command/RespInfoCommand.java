@@ -1,0 +1,224 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.server.core.command.InfoPermissionFilter;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.KeyCounts;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.transport.resp.RespClientListEntry;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespInfoStatistics;
+import io.synap.server.transport.resp.RespSharedState;
+import java.lang.management.ManagementFactory;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** INFO in the format of Redis. Confined to one event loop. */
+final class RespInfoCommand {
+    /** The version of Redis that Synap is compatible with. Clients select features by it. */
+    static final String REDIS_VERSION = "7.2.4";
+
+    private static final List<String> SECTIONS = List.of(
+            "server",
+            "clients",
+            "memory",
+            "persistence",
+            "stats",
+            "replication",
+            "cpu",
+            "commandstats",
+            "errorstats",
+            "cluster",
+            "keyspace");
+
+    private static final List<String> DEFAULT =
+            SECTIONS.stream().filter(each -> !each.equals("commandstats")).toList();
+    private static final double MEBIBYTE = 1024.0 * 1024.0;
+
+    private final RespAdminOperations admin;
+    private final Consumer<Map<String, Object>> familyStats;
+    private final RespSharedState shared;
+    private final RespReplicationCommands replication;
+
+    RespInfoCommand(
+            RespSharedState shared,
+            RespReplicationCommands replication,
+            RespAdminOperations admin,
+            Consumer<Map<String, Object>> familyStats) {
+        this.admin = admin;
+        this.familyStats = familyStats;
+        this.replication = replication;
+        this.shared = shared;
+    }
+
+    void register(RespCommandTable table) {
+        table.add("INFO", this::info);
+    }
+
+    private void info(RespCommandContext call) {
+        Set<String> wanted = new LinkedHashSet<>();
+        for (int i = 1; i < call.count(); i++) {
+            String section = call.text(i).toLowerCase(Locale.ROOT);
+            if (section.equals("all") || section.equals("everything")) {
+                wanted.addAll(SECTIONS);
+            } else if (section.equals("default")) {
+                wanted.addAll(DEFAULT);
+            } else {
+                wanted.add(section);
+            }
+        }
+        if (call.count() == 1) {
+            wanted.addAll(DEFAULT);
+        }
+        StringBuilder text = new StringBuilder();
+        for (String section : SECTIONS) {
+            if (wanted.contains(section)) {
+                if (!text.isEmpty()) {
+                    text.append("\r\n");
+                }
+                section(section, text, call);
+            }
+        }
+        call.reply().verbatim(text.toString());
+    }
+
+    private void section(String name, StringBuilder text, RespCommandContext call) {
+        String title = name.equals("cpu") ? "CPU" : Character.toUpperCase(name.charAt(0)) + name.substring(1);
+        text.append("# ").append(title).append("\r\n");
+        Map<String, Object> lines = new LinkedHashMap<>();
+        switch (name) {
+            case "server" -> server(lines);
+            case "clients" -> clients(lines);
+            case "memory" -> memory(lines);
+            case "persistence" -> persistence(lines);
+            case "stats" -> statistics(lines);
+            case "replication" -> replication.describe(lines);
+            case "commandstats" -> shared.statistics().commands(lines);
+            case "errorstats" -> shared.statistics().errors(lines);
+            case "cpu" -> cpu(lines);
+            case "cluster" -> lines.put("cluster_enabled", shared.node().leadership() == null ? 0 : 1);
+            default -> keyspace(lines, call);
+        }
+        admin.info(name, lines::put);
+        InfoPermissionFilter.visible(lines, call.allowed().rights())
+                .forEach((field, value) ->
+                        text.append(field).append(':').append(value).append("\r\n"));
+    }
+
+    private void server(Map<String, Object> lines) {
+        long uptime = (shared.node().time().steadyMillis() - shared.startedMillis()) / 1000;
+        lines.put("redis_version", REDIS_VERSION);
+        lines.put("redis_mode", "standalone");
+        lines.put("os", System.getProperty("os.name") + " " + System.getProperty("os.version"));
+        lines.put("arch_bits", 64);
+        lines.put("java_version", Runtime.version());
+        lines.put("process_id", ProcessHandle.current().pid());
+        lines.put("tcp_port", shared.port());
+        lines.put("server_time_usec", shared.node().clock().millis() * 1000);
+        lines.put("uptime_in_seconds", uptime);
+        lines.put("uptime_in_days", uptime / 86_400);
+        lines.put("io_threads_active", shared.loops().size());
+    }
+
+    private void clients(Map<String, Object> lines) {
+        lines.put("connected_clients", shared.clients().open());
+        lines.put("cluster_connections", 0);
+        lines.put("maxclients", shared.tuning().connectionsMax());
+        lines.put("blocked_clients", blocked());
+        lines.put("total_blocking_keys", blockingKeys());
+        lines.put(
+                "tracking_clients",
+                shared.clients().all().stream()
+                        .filter(each -> each.client().tracking() != null)
+                        .count());
+    }
+
+    private long blocked() {
+        return shared.clients().all().stream()
+                .filter(RespClientListEntry::isWaiting)
+                .count();
+    }
+
+    private long blockingKeys() {
+        return shared.clients().all().stream()
+                .map(each -> each.stops().suspension())
+                .filter(Objects::nonNull)
+                .flatMap(each -> each.awaited.stream())
+                .distinct()
+                .count();
+    }
+
+    private void memory(Map<String, Object> lines) {
+        DataNode node = shared.node();
+        Runtime java = Runtime.getRuntime();
+        long used = node.engine().usedBytes();
+        long max = node.budget().maxBytes();
+        lines.put("used_memory", used);
+        lines.put("used_memory_human", human(used));
+        long peak = shared.statistics().peakBytes(used);
+        lines.put("used_memory_peak", peak);
+        lines.put("used_memory_peak_human", human(peak));
+        lines.put("used_memory_peak_perc", RespInfoStatistics.twoPlaces(100.0 * used / Math.max(1, peak)) + "%");
+        lines.put("used_memory_dataset", used);
+        lines.put("used_memory_messages", node.engine().familyBytes());
+        lines.put("allocator_allocated", node.engine().reservedBytes());
+        lines.put("java_heap_used", java.totalMemory() - java.freeMemory());
+        lines.put("java_heap_max", java.maxMemory());
+        lines.put("maxmemory", max);
+        lines.put("maxmemory_human", human(max));
+        lines.put("maxmemory_messages", node.budget().familiesMaxBytes());
+        lines.put(
+                "maxmemory_policy",
+                node.budget().policy().name().toLowerCase(Locale.ROOT).replace('_', '-'));
+        lines.put(
+                "mem_fragmentation_ratio",
+                RespInfoStatistics.twoPlaces(used == 0 ? 1 : node.engine().reservedBytes() / (double) used));
+        lines.put("mem_clients_normal", shared.buffers().taken());
+        lines.put("mem_allocator", "synap");
+    }
+
+    private static String human(long bytes) {
+        return RespInfoStatistics.twoPlaces(bytes / MEBIBYTE) + "M";
+    }
+
+    private void persistence(Map<String, Object> lines) {
+        boolean kept = shared.node().synced() != Long.MAX_VALUE;
+        lines.put("loading", shared.node().role() == ReplicationRole.LOADING ? 1 : 0);
+        lines.put("rdb_last_save_time", shared.lastSaveSeconds(admin.lastSnapshotMillis()));
+        lines.put("aof_enabled", kept ? 1 : 0);
+        lines.put("aof_last_write_status", shared.node().failure() == null ? "ok" : "err");
+    }
+
+    private void statistics(Map<String, Object> lines) {
+        shared.statistics().totals(lines);
+        lines.put("evicted_keys", shared.node().evictedKeys());
+        familyStats.accept(lines);
+    }
+
+    private static void cpu(Map<String, Object> lines) {
+        var system = ManagementFactory.getOperatingSystemMXBean();
+        if (system instanceof com.sun.management.OperatingSystemMXBean process) {
+            double seconds = process.getProcessCpuTime() / 1e9;
+            lines.put("used_cpu_user", String.format(Locale.ROOT, "%.6f", seconds));
+        }
+        lines.put("available_processors", Runtime.getRuntime().availableProcessors());
+    }
+
+    private void keyspace(Map<String, Object> lines, RespCommandContext call) {
+        for (int database = 0; database < EncodedOperation.DATABASES; database++) {
+            KeyCounts counts = KeyCounts.of(call.access(), database);
+            long keys = counts.keys() + shared.node().serverRooms().otherCount(database);
+            if (keys > 0) {
+                long expiring = counts.expiring() + shared.node().engine().expiringRoomCount(database);
+                lines.put("db" + database, "keys=" + keys + ",expires=" + expiring + ",avg_ttl=0");
+            }
+        }
+    }
+}

@@ -1,0 +1,297 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.protocol.resp.Glob;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CommandFamily;
+import io.synap.server.core.command.CommandFlag;
+import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.command.KeySpec;
+import io.synap.server.core.security.Permission;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.key.RespKeyArguments;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** COMMAND: describes all commands. Confined to one event loop. */
+final class RespIntrospectionCommands {
+    /** A command, or a subcommand with the specification of its command. */
+    private record Named(String name, CommandSpec spec, int arity, KeySpec keys, List<Named> subcommands) {
+        boolean accepts(int arguments) {
+            return arity >= 0 ? arguments == arity : arguments >= -arity;
+        }
+    }
+
+    /** The arity of subcommands that take a key, although their command has none. Cluster clients look for the key there. */
+    private static final Map<String, Integer> KEY_SUBCOMMANDS = new TreeMap<>(Map.of(
+            "memory|usage", -3, "object|encoding", 3, "object|freq", 3, "object|idletime", 3, "object|refcount", 3));
+
+    /** The options that name a destination. */
+    private static final List<String> STORES = List.of("STORE", "STOREDIST");
+
+    private final CaseInsensitiveNameTable<Named> byName = new CaseInsensitiveNameTable<>();
+    private final List<Named> all = new ArrayList<>();
+    private final SubcommandDispatcher subcommands = new SubcommandDispatcher("COMMAND");
+
+    void register(RespCommandTable table) {
+        for (CommandSpec spec : CommandCatalogue.ALL) {
+            if (!spec.redisName().isEmpty()) {
+                String name = spec.redisName().toLowerCase(Locale.ROOT);
+                Named named = new Named(name, spec, spec.arity(), spec.keys(), keySubcommands(name, spec));
+                byName.put(spec.redisName(), named);
+                all.add(named);
+            }
+        }
+        subcommands.add(
+                "COUNT",
+                2,
+                "Return the number of commands.",
+                call -> call.reply().integer(all.size()));
+        subcommands.add("INFO", -2, "Describe commands.", this::info);
+        subcommands.add("DOCS", -2, "Explain commands.", this::docs);
+        subcommands.add("LIST", -2, "Return the names of commands.", this::list);
+        subcommands.add("GETKEYS", -4, "Return the keys of a command.", call -> getKeys(call, false));
+        subcommands.add(
+                "GETKEYSANDFLAGS",
+                -4,
+                "Return the keys of a command, and how it uses them.",
+                call -> getKeys(call, true));
+        table.add("COMMAND", subcommands.alone(this::command));
+    }
+
+    private static List<Named> keySubcommands(String name, CommandSpec spec) {
+        return KEY_SUBCOMMANDS.entrySet().stream()
+                .filter(each -> each.getKey().startsWith(name + "|"))
+                .map(each -> new Named(each.getKey(), spec, each.getValue(), KeySpec.AFTER_SUBCOMMAND, List.of()))
+                .toList();
+    }
+
+    private void command(RespCommandContext call) {
+        call.reply().array(all.size());
+        all.forEach(each -> describe(call.reply(), each));
+    }
+
+    private @Nullable Named named(RespCommandContext call, int argument) {
+        return byName.get(call.address(argument), call.length(argument));
+    }
+
+    private void info(RespCommandContext call) {
+        if (call.count() == 2) {
+            call.reply().array(all.size());
+            all.forEach(each -> describe(call.reply(), each));
+            return;
+        }
+        call.reply().array(call.count() - 2);
+        for (int i = 2; i < call.count(); i++) {
+            Named wanted = named(call, i);
+            if (wanted == null) {
+                call.reply().nullBulk();
+            } else {
+                describe(call.reply(), wanted);
+            }
+        }
+    }
+
+    private static void describe(RespReplyEncoder reply, Named command) {
+        CommandSpec spec = command.spec();
+        KeySpec keys = command.keys();
+        reply.array(10);
+        reply.bulk(command.name());
+        reply.integer(command.arity());
+        reply.set(spec.flags().size() + (keys.isMovable() ? 1 : 0));
+        spec.flags().forEach(flag -> reply.simple(flag.text()));
+        if (keys.isMovable()) {
+            reply.simple("movablekeys");
+        }
+        reply.integer(keys.first());
+        reply.integer(keys.last());
+        reply.integer(keys.step());
+        List<String> categories = categories(spec);
+        reply.set(categories.size());
+        categories.forEach(reply::simple);
+        reply.set(0);
+        describeKeys(reply, spec, keys);
+        reply.array(command.subcommands().size());
+        command.subcommands().forEach(each -> describe(reply, each));
+    }
+
+    private static List<String> categories(CommandSpec spec) {
+        List<String> categories = new ArrayList<>();
+        if (spec.has(CommandFlag.WRITE)) {
+            categories.add("@write");
+        }
+        if (spec.has(CommandFlag.READONLY)) {
+            categories.add("@read");
+        }
+        if (!spec.family().category().isEmpty()) {
+            categories.add(spec.family().category());
+        }
+        if (spec.has(CommandFlag.ADMIN)) {
+            categories.add("@admin");
+        }
+        if (spec.isDangerous()) {
+            categories.add("@dangerous");
+        }
+        categories.add(spec.has(CommandFlag.FAST) ? "@fast" : "@slow");
+        if (spec.has(CommandFlag.BLOCKING)) {
+            categories.add("@blocking");
+        }
+        return categories;
+    }
+
+    private static void describeKeys(RespReplyEncoder reply, CommandSpec spec, KeySpec keys) {
+        boolean ranged = keys.first() > 0 || keys.isByKeyword();
+        reply.set((ranged ? 1 : 0) + (keys.countAt() > 0 ? 1 : 0) + (keys.optionsAt() > 0 ? STORES.size() : 0));
+        if (keys.isByKeyword()) {
+            describeSearch(reply, spec, keys.keyword(), 1);
+            describeRange(reply, -1, 1, 2);
+        } else if (ranged) {
+            describeSearch(reply, spec, "", keys.first());
+            describeRange(reply, keys.last() < 0 ? keys.last() : keys.last() - keys.first(), keys.step(), 0);
+        }
+        if (keys.countAt() > 0) {
+            describeSearch(reply, spec, "", keys.countAt());
+            beginSpecification(reply, "find_keys", "keynum", 3);
+            reply.field("keynumidx", 0);
+            reply.field("firstkey", 1);
+            reply.field("keystep", 1);
+        }
+        for (int i = 0; keys.optionsAt() > 0 && i < STORES.size(); i++) {
+            describeSearch(reply, spec, STORES.get(i), keys.optionsAt());
+            describeRange(reply, 0, 1, 0);
+        }
+    }
+
+    /** @param keyword empty if the keys begin at the index */
+    private static void describeSearch(RespReplyEncoder reply, CommandSpec spec, String keyword, int index) {
+        reply.map(3);
+        reply.bulk("flags");
+        describeUse(reply, spec);
+        if (keyword.isEmpty()) {
+            beginSpecification(reply, "begin_search", "index", 1);
+            reply.field("index", index);
+        } else {
+            beginSpecification(reply, "begin_search", "keyword", 2);
+            reply.field("keyword", keyword);
+            reply.field("startfrom", index);
+        }
+    }
+
+    /** The flags of a command's keys. They are the same for all of its keys, as the permissions are. */
+    private static void describeUse(RespReplyEncoder reply, CommandSpec spec) {
+        boolean writes = spec.has(CommandFlag.WRITE)
+                || (spec.family() == CommandFamily.SCRIPT && !spec.has(CommandFlag.READONLY));
+        List<String> flags = !writes
+                ? List.of("RO", "access")
+                : spec.needs().contains(Permission.READ) ? List.of("RW", "access", "update") : List.of("RW", "update");
+        reply.set(flags.size());
+        flags.forEach(reply::simple);
+    }
+
+    private static void describeRange(RespReplyEncoder reply, int last, int step, int limit) {
+        beginSpecification(reply, "find_keys", "range", 3);
+        reply.field("lastkey", last);
+        reply.field("keystep", step);
+        reply.field("limit", limit);
+    }
+
+    private static void beginSpecification(RespReplyEncoder reply, String name, String type, int fields) {
+        reply.bulk(name);
+        reply.map(2);
+        reply.field("type", type);
+        reply.bulk("spec");
+        reply.map(fields);
+    }
+
+    private void docs(RespCommandContext call) {
+        List<Named> wanted = new ArrayList<>();
+        if (call.count() == 2) {
+            wanted.addAll(all);
+        }
+        for (int i = 2; i < call.count(); i++) {
+            Named one = named(call, i);
+            if (one != null) {
+                wanted.add(one);
+            }
+        }
+        RespReplyEncoder reply = call.reply();
+        reply.map(wanted.size());
+        for (Named each : wanted) {
+            reply.bulk(each.name());
+            reply.map(3);
+            reply.field("summary", each.spec().summary());
+            reply.field("since", "1.0.0");
+            reply.field("group", each.spec().family().group());
+        }
+    }
+
+    private void list(RespCommandContext call) {
+        List<String> names = new ArrayList<>();
+        if (call.count() == 2) {
+            all.forEach(each -> names.add(each.name()));
+        } else if (call.count() == 5 && call.is(2, "FILTERBY") && call.is(3, "PATTERN")) {
+            String pattern = call.text(4).toLowerCase(Locale.ROOT);
+            Glob glob = new Glob(pattern.getBytes(StandardCharsets.ISO_8859_1));
+            for (Named each : all) {
+                if (glob.matches(each.name())) {
+                    names.add(each.name());
+                }
+            }
+        } else if (call.count() == 5 && call.is(2, "FILTERBY") && call.is(3, "ACLCAT")) {
+            String category = "@" + call.text(4).toLowerCase(Locale.ROOT);
+            for (Named each : all) {
+                if (categories(each.spec()).contains(category)) {
+                    names.add(each.name());
+                }
+            }
+        } else if (call.count() != 5 || !call.is(2, "FILTERBY") || !call.is(3, "MODULE")) {
+            throw RespCommandContext.syntax();
+        }
+        call.reply().set(names.size());
+        names.forEach(call.reply()::bulk);
+    }
+
+    private void getKeys(RespCommandContext call, boolean withFlags) {
+        Named command = named(call, 2);
+        if (command == null) {
+            throw RespCommandContext.error("Invalid command specified");
+        }
+        Named wanted = command.subcommands().stream()
+                .filter(each -> each.name().equalsIgnoreCase(command.name() + "|" + call.text(3)))
+                .findFirst()
+                .orElse(command);
+        KeySpec keys = wanted.keys();
+        if (!keys.any()) {
+            throw RespCommandContext.error("The command has no key arguments");
+        }
+        int count = call.count() - 2;
+        if (!wanted.accepts(count)) {
+            throw RespCommandContext.error("Invalid number of arguments specified for command");
+        }
+        List<Integer> found = RespKeyArguments.keys(keys, call.arguments(), 2);
+        // A script may have no keys.
+        if (found.isEmpty() && !wanted.spec().family().group().equals("scripting")) {
+            throw RespCommandContext.error("Invalid arguments specified for command");
+        }
+        RespArguments arguments = call.arguments();
+        call.reply().array(found.size());
+        for (int each : found) {
+            if (withFlags) {
+                call.reply().array(2);
+            }
+            call.reply().bulk(arguments.address(each), arguments.length(each));
+            if (withFlags) {
+                describeUse(call.reply(), wanted.spec());
+            }
+        }
+    }
+}

@@ -1,0 +1,226 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.replica.PrimaryStatus;
+import io.synap.replication.replica.ReplicaStatus;
+import io.synap.server.cluster.replica.PeerAddress;
+import io.synap.server.cluster.replica.ReplicationAdmin;
+import io.synap.server.cluster.replica.ReplicationState;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.transport.resp.RespClientState;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespLeaderForwarder;
+import io.synap.server.transport.resp.SuspendedCommand;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replication in Redis' format. Confined to one event loop. Offsets are numbers of operations, which are the same on
+ * all copies of the data.
+ */
+public final class RespReplicationCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(RespReplicationCommands.class);
+    private static final int PORT_MAX = 65_535;
+
+    private final DataNode node;
+    private final ReplicationAdmin replication;
+
+    RespReplicationCommands(DataNode node, ReplicationAdmin replication) {
+        this.node = node;
+        this.replication = replication;
+    }
+
+    void register(RespCommandTable table) {
+        table.add("REPLICAOF", this::follow);
+        table.add("SLAVEOF", this::follow);
+        table.add("ROLE", this::role);
+        table.add("REPLCONF", this::port);
+        table.add("FAILOVER", call -> {
+            throw RespCommandContext.error(
+                    "FAILOVER is not supported. Stop this server, send REPLICAOF NO ONE to the replica, and let"
+                            + " this server follow that one.");
+        });
+    }
+
+    private void follow(RespCommandContext call) {
+        if (call.is(1, "NO") && call.is(2, "ONE")) {
+            answer(call, replication.promote(), "OK");
+            return;
+        }
+        long port = call.integerOr(2, -1);
+        if (port <= 0 || port > PORT_MAX) {
+            throw RespCommandContext.error("Invalid master port");
+        }
+        answer(call, replication.followRedisPort(call.text(1), (int) port), "OK Already connected to specified master");
+    }
+
+    private static void answer(RespCommandContext call, CompletionStage<Boolean> change, String unchanged) {
+        SuspendedCommand waiting = call.connection().suspend();
+        change.whenComplete((changed, failure) -> waiting.completeFromAnywhere(reply -> {
+            if (failure == null) {
+                reply.simple(changed ? "OK" : unchanged);
+            } else {
+                reply.error(reason(failure));
+            }
+        }));
+    }
+
+    private static SynapException reason(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException wrapped ? wrapped.getCause() : failure;
+        if (cause instanceof SynapException known) {
+            return known;
+        }
+        LOG.error("the role in replication could not be changed", cause);
+        return new SynapException(ErrorCode.INTERNAL);
+    }
+
+    /** Servers that want to follow this one ask for the port; everything else is for replicas of Redis. */
+    private void port(RespCommandContext call) {
+        if (call.is(1, RespLeaderForwarder.FORWARDED) && call.count() == 8) {
+            acceptForwarded(call);
+            return;
+        }
+        if (!call.is(1, "SYNAP-PORT")) {
+            throw RespCommandContext.error(
+                    "Unrecognized REPLCONF option: " + RespCommandTable.cText(call.arguments(), 1, 128));
+        }
+        call.reply().integer(replication.state().port());
+    }
+
+    /** Another member forwards the connection of a client, and says what is known about it. */
+    private void acceptForwarded(RespCommandContext call) {
+        LeaderTracker leadership = node.leadership();
+        if (leadership == null || !leadership.isValidToken(call.text(2))) {
+            throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
+        }
+        if (node.role() != ReplicationRole.PRIMARY) {
+            throw new SynapException(ErrorCode.NO_LEADER);
+        }
+        RespClientState client = call.connection().client();
+        client.forwarded(call.text(3));
+        client.resp3(call.is(4, "3"));
+        client.name(call.text(5));
+        client.libraryName(call.text(6));
+        client.libraryVersion(call.text(7));
+        call.reply().ok();
+    }
+
+    private void role(RespCommandContext call) {
+        ReplicationState state = replication.state();
+        RespReplyEncoder reply = call.reply();
+        PrimaryStatus primary = state.primary();
+        PeerAddress address = state.primaryAddress();
+        if (primary != null && address != null) {
+            reply.array(5);
+            reply.bulk("slave");
+            reply.bulk(address.host());
+            reply.integer(address.port());
+            reply.bulk(linkState(primary, state.role()));
+            reply.integer(state.operations());
+            return;
+        }
+        List<ReplicaStatus> replicas = connected(state);
+        reply.array(3);
+        reply.bulk("master");
+        reply.integer(state.operations());
+        reply.array(replicas.size());
+        for (ReplicaStatus each : replicas) {
+            reply.array(3);
+            reply.bulk(host(each));
+            reply.bulk(Integer.toString(each.clientPorts().resp()));
+            reply.bulk(Long.toString(each.operations()));
+        }
+    }
+
+    private static String linkState(PrimaryStatus primary, ReplicationRole role) {
+        return switch (primary.stage()) {
+            case CONNECTING -> primary.problem().isEmpty() ? "connecting" : "connect";
+            case COPYING -> "sync";
+            case STREAMING -> role == ReplicationRole.LOADING ? "sync" : "connected";
+        };
+    }
+
+    private static List<ReplicaStatus> connected(ReplicationState state) {
+        return state.replicas().stream()
+                .filter(each -> each.stage() != ReplicaStatus.Stage.AWAY)
+                .toList();
+    }
+
+    /** The address without the port, which is that of the replica's connection. */
+    private static String host(ReplicaStatus replica) {
+        int colon = replica.address().lastIndexOf(':');
+        return colon < 0 ? replica.address() : replica.address().substring(0, colon);
+    }
+
+    /** Adds the lines of INFO. */
+    void describe(Map<String, Object> lines) {
+        ReplicationState state = replication.state();
+        PrimaryStatus primary = state.primary();
+        PeerAddress address = state.primaryAddress();
+        if (primary == null || address == null) {
+            lines.put("role", "master");
+        } else {
+            lines.put("role", "slave");
+            lines.put("master_host", address.host());
+            lines.put("master_port", address.port());
+            describe(primary, state.role(), lines);
+            lines.put("slave_read_repl_offset", state.operations());
+            lines.put("slave_repl_offset", state.operations());
+            lines.put("slave_priority", 100);
+            lines.put("slave_read_only", 1);
+            lines.put("replica_announced", 1);
+        }
+        List<ReplicaStatus> replicas = connected(state);
+        lines.put("connected_slaves", replicas.size());
+        for (int i = 0; i < replicas.size(); i++) {
+            ReplicaStatus each = replicas.get(i);
+            lines.put(
+                    "slave" + i,
+                    "ip=" + host(each) + ",port=" + each.clientPorts().resp() + ",state="
+                            + (each.stage() == ReplicaStatus.Stage.STREAMING ? "online" : "send_bulk") + ",offset="
+                            + each.operations() + ",lag=" + seconds(each.silentMillis()));
+        }
+        lines.put("master_failover_state", "no-failover");
+        ReplicationHistory history = state.history();
+        ReplicationHistory.Origin.Branched branch =
+                history != null && history.origin() instanceof ReplicationHistory.Origin.Branched from ? from : null;
+        lines.put("master_replid", history == null ? HistoryId.NONE : history.id());
+        lines.put("master_replid2", branch == null ? HistoryId.NONE : branch.parent());
+        lines.put("master_repl_offset", state.operations());
+        lines.put("second_repl_offset", branch == null ? -1 : branch.branch().total() + 1);
+    }
+
+    private static void describe(PrimaryStatus primary, ReplicationRole role, Map<String, Object> lines) {
+        boolean up = primary.stage() == PrimaryStatus.Stage.STREAMING && role != ReplicationRole.LOADING;
+        boolean copying = primary.stage() == PrimaryStatus.Stage.COPYING;
+        lines.put("master_link_status", up ? "up" : "down");
+        lines.put("master_last_io_seconds_ago", up ? seconds(primary.silentMillis()) : -1);
+        lines.put("master_sync_in_progress", copying ? 1 : 0);
+        if (copying) {
+            lines.put("master_sync_total_bytes", primary.copyBytes());
+            lines.put("master_sync_read_bytes", primary.copiedBytes());
+            lines.put("master_sync_left_bytes", primary.copyBytes() - primary.copiedBytes());
+            lines.put("master_sync_last_io_seconds_ago", seconds(primary.silentMillis()));
+        }
+        if (!up) {
+            lines.put("master_link_down_since_seconds", seconds(primary.silentMillis()));
+        }
+    }
+
+    /** Negative if it never was. */
+    private static long seconds(long millis) {
+        return millis < 0 ? -1 : TimeUnit.MILLISECONDS.toSeconds(millis);
+    }
+}

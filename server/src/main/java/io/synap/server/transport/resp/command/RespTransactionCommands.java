@@ -1,0 +1,80 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.server.core.node.WatchedKeys;
+import io.synap.server.transport.resp.MultiExecTransaction;
+import io.synap.server.transport.resp.RespClientState;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+
+/** MULTI, EXEC, DISCARD, WATCH and UNWATCH. Stateless; the state is in {@link RespClientState}. */
+final class RespTransactionCommands {
+
+    private RespTransactionCommands() {}
+
+    static void register(RespCommandTable table) {
+        table.add("MULTI", RespTransactionCommands::multi);
+        table.add("EXEC", RespTransactionCommands::exec);
+        table.add("DISCARD", RespTransactionCommands::discard);
+        table.add("WATCH", RespTransactionCommands::watch);
+        table.add("UNWATCH", call -> {
+            call.caller().client().unwatch();
+            call.reply().ok();
+        });
+    }
+
+    private static void multi(RespCommandContext call) {
+        RespClientState client = call.connection().client();
+        if (client.transaction() != null) {
+            call.reply().error("ERR MULTI calls can not be nested");
+            return;
+        }
+        client.transaction(new MultiExecTransaction());
+        call.reply().ok();
+    }
+
+    private static void exec(RespCommandContext call) {
+        RespClientState client = call.connection().client();
+        MultiExecTransaction transaction = client.transaction();
+        if (transaction == null) {
+            call.reply().error("ERR EXEC without MULTI");
+            return;
+        }
+        if (transaction.hasFailed()) {
+            call.reply().error("EXECABORT Transaction discarded because of previous errors.");
+        } else {
+            transaction.execute(call, client.watch());
+        }
+        if (!call.isPostponed()) {
+            client.endTransaction();
+        }
+    }
+
+    private static void discard(RespCommandContext call) {
+        RespClientState client = call.connection().client();
+        if (client.transaction() == null) {
+            throw RespCommandContext.error("DISCARD without MULTI");
+        }
+        client.endTransaction();
+        call.reply().ok();
+    }
+
+    private static void watch(RespCommandContext call) {
+        RespClientState client = call.connection().client();
+        if (client.transaction() != null) {
+            call.reply().error("ERR WATCH inside MULTI is not allowed");
+            return;
+        }
+        for (int i = 1; i < call.count(); i++) {
+            var _ = call.key(i);
+        }
+        WatchedKeys watch = client.watch();
+        if (watch == null) {
+            watch = new WatchedKeys(call.loop().node());
+            client.watch(watch);
+        }
+        for (int i = 1; i < call.count(); i++) {
+            watch.add(call.access(), call.address(i), call.length(i));
+        }
+        call.reply().ok();
+    }
+}

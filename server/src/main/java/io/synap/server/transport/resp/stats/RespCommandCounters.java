@@ -1,0 +1,33 @@
+package io.synap.server.transport.resp.stats;
+
+import io.synap.server.core.command.CommandCatalogue;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** What one event loop has executed since the start, for INFO. Only that loop writes; another thread may see earlier values. */
+public final class RespCommandCounters {
+    /** As in Redis, because scripts can make up prefixes. */
+    private static final int PREFIXES_MAX = 128;
+
+    private static final int PREFIX_CHARS_MAX = 32;
+
+    /** By the index of the command in the catalogue. */
+    public final long[] calls = new long[CommandCatalogue.ALL.size()];
+
+    public final long[] failures = new long[calls.length];
+    public final long[] nanos = new long[calls.length];
+    public final Map<String, Long> errors = new ConcurrentHashMap<>();
+
+    /** The time of the commands of the fast path, which are measured together. */
+    public long fastNanos;
+
+    public long receivedBytes;
+    public long sentBytes;
+
+    /** Counts an error reply by its first word. */
+    public void error(String line) {
+        int end = line.indexOf(' ');
+        String prefix = end > 0 && end <= PREFIX_CHARS_MAX ? line.substring(0, end) : "ERR";
+        errors.merge(errors.size() < PREFIXES_MAX || errors.containsKey(prefix) ? prefix : "ERR", 1L, Long::sum);
+    }
+}

@@ -1,0 +1,124 @@
+package io.synap.server.transport.resp.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.account.User;
+import io.synap.server.core.security.PermissionGrant;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class AclRuleParserTest {
+    private static final User NEW = new User("ann", "", false, List.of(), List.of(), 0);
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        ~* &* +@all                   | *=read,write,configure,admin
+        allkeys allchannels allcommands | *=read,write,configure,admin
+        ~a:* +@read                   | kv:a:*=read queue:a:*=read stream:a:*=read
+        ~a +@all -@admin -@read       | kv:a=write,configure queue:a=write,configure stream:a=write,configure
+        %R~a %W~b +@read +@write      | kv:a=read queue:a=read stream:a=read kv:b=write,configure queue:b=write,configure stream:b=write,configure
+        &news.* +@read                | pubsub:news.*=read
+        +@admin                       | admin=read,write,configure,admin
+        ~a +@read reset &b +@write    | pubsub:b=write,configure
+        ~a +@read resetkeys &b        | pubsub:b=read
+        on                            | ''
+        ~a &b +@all nocommands        | ''
+        &b +@all -@dangerous          | pubsub:b=read,write,configure *=-@dangerous
+        ~* &* -@dangerous +@all       | *=read,write,configure,admin
+        """)
+    void rulesBecomeGrants(String rules, String grants) {
+        User user = applied(NEW, rules);
+        assertThat(String.join(
+                        " ", user.grants().stream().map(AclRuleParserTest::text).toList()))
+                .isEqualTo(grants);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "~* &* +@all",
+                "~a:* ~b resetchannels -@all +@read",
+                "%R~a %W~b resetchannels -@all +@read +@write",
+                "~a &b -@all +@read +@write +@admin",
+                "~a resetchannels +@all",
+                "&b -@all +@write",
+                "~* &* -@all +@read +@write -@dangerous",
+            })
+    void theRulesOfAUserGiveTheSameUser(String rules) {
+        User user = applied(NEW, rules);
+        AclPermissions rights = AclPermissions.of(user.grants());
+        String shown = String.join(
+                " ",
+                List.of(
+                                rights.keyRules(),
+                                rights.channels().isEmpty() ? "resetchannels" : rights.channelRules(),
+                                rights.commandRules())
+                        .stream()
+                        .filter(rule -> !rule.isEmpty())
+                        .toList());
+        assertThat(shown.replace("-@all +@read +@write +@admin", "+@all"))
+                .isEqualTo(rules.replace("-@all +@read +@write +@admin", "+@all"));
+        assertThat(rights.others()).isEmpty();
+        assertThat(applied(NEW, shown).grants()).isEqualTo(user.grants());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "~a\tb",
+                "nopass",
+                "+get",
+                "+@string",
+                "+@dangerous",
+                "~* +@all -@dangerous +@write",
+                "%X~a",
+                "%R",
+                "%~a",
+                "#0123",
+                "(~a +@read)",
+                "",
+                "~a",
+                "&b",
+                "~a +@admin",
+                "+@read",
+                ">one-password >another-one",
+            })
+    void whatCannotBeExpressedIsRefused(String rules) {
+        assertThatThrownBy(() -> applied(NEW, rules)).isInstanceOf(SynapException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"on", "~a +@read", ">long-password"})
+    void otherGrantsStay(String rules) {
+        PermissionGrant logs = PermissionGrant.of("logs:shop", List.of("read"));
+        User user = new User("ann", "", false, List.of(), List.of(logs), 0);
+        assertThat(applied(user, rules).grants()).contains(logs);
+        assertThat(applied(user, "reset").grants()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"admin", "admin:*", "*"})
+    void withoutTheCategoryAdminNoStoredGrantMakesAnAdministrator(String resource) {
+        User user = NEW.withRights(List.of(), List.of(PermissionGrant.of(resource, List.of("admin"))));
+
+        assertThat(applied(user, "~a +@read -@admin").grants())
+                .noneMatch(grant -> grant.actions().contains("admin"));
+    }
+
+    private static User applied(User user, String words) {
+        AclRuleParser rules = new AclRuleParser(AclPermissions.of(user.grants()));
+        for (String word : words.strip().split(" ", -1)) {
+            rules.add(word);
+        }
+        rules.check();
+        return rules.applyTo(user);
+    }
+
+    private static String text(PermissionGrant grant) {
+        return grant.resource() + "=" + String.join(",", grant.actions());
+    }
+}
