@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle;
 
 import io.micrometer.core.instrument.Counter;
-import io.synap.server.core.command.CommandFamily;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.metrics.KvCounters;
 import io.synap.server.core.metrics.KvStatusLabel;

@@ -11,7 +11,7 @@ import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.process.RespClient;
 import java.io.IOException;

@@ -21,7 +21,7 @@ import io.synap.replication.log.RecordBuilder;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ReplicationRole;

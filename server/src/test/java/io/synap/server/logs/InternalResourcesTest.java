@@ -14,7 +14,7 @@ import io.synap.client.room.RoomInfo;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.logs.LogServerFixture.Answer;
 import io.synap.server.process.RespClient;

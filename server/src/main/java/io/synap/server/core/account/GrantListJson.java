@@ -1,7 +1,7 @@
 package io.synap.server.core.account;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.Permission;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;

@@ -1,11 +1,14 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFamily.BITMAP;
-import static io.synap.server.core.command.CommandFamily.HYPERLOGLOG;
-import static io.synap.server.core.command.CommandFlag.DENYOOM;
-import static io.synap.server.core.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFamily.BITMAP;
+import static io.synap.protocol.command.CommandFamily.HYPERLOGLOG;
+import static io.synap.protocol.command.CommandFlag.DENYOOM;
+import static io.synap.protocol.command.CommandFlag.FAST;
 
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
 import java.util.List;
 
 /** The commands on bitmaps and HyperLogLogs, and LCS; part of {@link CommandCatalogue}. */

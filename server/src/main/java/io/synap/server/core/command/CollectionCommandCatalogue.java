@@ -1,10 +1,17 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.table.FieldType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.Permission;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandSpec;
 import java.util.Set;
 
 /** The commands that can change data and return it. They are executed only while there is memory for replies. Stateless. */

@@ -1,9 +1,12 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFlag.DENYOOM;
-import static io.synap.server.core.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.DENYOOM;
+import static io.synap.protocol.command.CommandFlag.FAST;
 
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;

@@ -1,13 +1,17 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFlag.FAST;
-import static io.synap.server.core.command.CommandFlag.LOADING;
-import static io.synap.server.core.command.CommandFlag.NOSCRIPT;
-import static io.synap.server.core.command.CommandFlag.PUBSUB;
-import static io.synap.server.core.command.CommandFlag.STALE;
+import static io.synap.protocol.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.LOADING;
+import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
+import static io.synap.protocol.command.CommandFlag.PUBSUB;
+import static io.synap.protocol.command.CommandFlag.STALE;
 
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;

@@ -1,10 +1,11 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.Permission;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.queue.InternalQueues;
 import java.util.function.Predicate;

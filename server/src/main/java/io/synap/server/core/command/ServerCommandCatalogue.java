@@ -1,16 +1,20 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFlag.BLOCKING;
-import static io.synap.server.core.command.CommandFlag.FAST;
-import static io.synap.server.core.command.CommandFlag.LOADING;
-import static io.synap.server.core.command.CommandFlag.NOSCRIPT;
-import static io.synap.server.core.command.CommandFlag.NO_AUTH;
-import static io.synap.server.core.command.CommandFlag.READONLY;
-import static io.synap.server.core.command.CommandFlag.STALE;
+import static io.synap.protocol.command.CommandFlag.BLOCKING;
+import static io.synap.protocol.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.LOADING;
+import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
+import static io.synap.protocol.command.CommandFlag.NO_AUTH;
+import static io.synap.protocol.command.CommandFlag.READONLY;
+import static io.synap.protocol.command.CommandFlag.STALE;
 
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;

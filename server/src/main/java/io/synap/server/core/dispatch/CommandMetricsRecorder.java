@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
 import java.util.function.LongConsumer;

@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
 

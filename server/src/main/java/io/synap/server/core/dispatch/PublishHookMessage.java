@@ -3,7 +3,7 @@ package io.synap.server.core.dispatch;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.ArrayList;
 import java.util.List;

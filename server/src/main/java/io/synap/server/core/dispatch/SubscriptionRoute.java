@@ -1,12 +1,14 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.protocol.command.ApiDialect;
+
 /**
  * A path at which a client subscribes without sending a command. Its variable parts and its query are the arguments.
  * Immutable.
  *
  * @param command the command in the catalogue that does the same
  * @param template the path with {names} for its variable parts, in the order in which the source reads them
- * @param query the fields of the query, as {@link io.synap.server.core.command.FieldSchema#of} reads them
+ * @param query the fields of the query, as {@link io.synap.protocol.command.FieldSchema#of} reads them
  * @param about one line for the documentation
  * @param dialect the form of events and errors
  */

@@ -1,5 +1,6 @@
 package io.synap.server.core.security;
 
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.operation.StreamOperation.Settings;
 
 /**

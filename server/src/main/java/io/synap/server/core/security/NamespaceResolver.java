@@ -2,6 +2,8 @@ package io.synap.server.core.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.memory.RawMemory;
 import java.util.Collection;
 import java.util.Comparator;

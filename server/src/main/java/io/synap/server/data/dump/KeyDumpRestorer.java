@@ -18,7 +18,7 @@ import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.Permission;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.notify.KeyspaceEventType;
 import io.synap.server.data.stream.StreamLimits;

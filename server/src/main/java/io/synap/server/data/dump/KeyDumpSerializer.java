@@ -19,7 +19,7 @@ import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.Permission;
 import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.collection.ResumableCommand;
 import java.util.ArrayList;

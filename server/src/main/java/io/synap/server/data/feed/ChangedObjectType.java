@@ -1,6 +1,6 @@
 package io.synap.server.data.feed;
 
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import java.util.Locale;
 
 /** The kind of object that was changed. */

@@ -19,7 +19,7 @@ import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.RoomKeyspaceAdapter;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.Permission;
 import io.synap.server.data.kv.KvService.Move;
 import io.synap.server.data.notify.KeyspaceEventType;
 import io.synap.server.data.stream.StreamLimits;

@@ -10,7 +10,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.Permission;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;

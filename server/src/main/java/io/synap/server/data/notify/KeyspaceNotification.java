@@ -1,6 +1,6 @@
 package io.synap.server.data.notify;
 
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 
 /** An event of a key that is to be published. Immutable after it was added to the queue; the key is a copy. */
 final class KeyspaceNotification {

@@ -14,7 +14,7 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.replication.log.RecordBuilder;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;

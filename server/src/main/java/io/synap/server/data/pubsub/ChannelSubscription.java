@@ -7,7 +7,7 @@ import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.ResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

@@ -1,6 +1,6 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;

@@ -1,7 +1,7 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -6,7 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -6,7 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandHandler;
 import io.synap.server.core.dispatch.CommandLimits;

@@ -2,7 +2,7 @@ package io.synap.server.data.queue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;

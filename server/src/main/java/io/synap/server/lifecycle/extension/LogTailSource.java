@@ -13,7 +13,7 @@ import io.synap.analysis.tail.LiveTailService;
 import io.synap.analysis.tail.TailCursor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;

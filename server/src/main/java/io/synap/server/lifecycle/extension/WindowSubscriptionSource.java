@@ -8,7 +8,7 @@ import io.synap.analysis.window.EndpointMetricsRow;
 import io.synap.analysis.window.RequestMetricCommands;
 import io.synap.analysis.window.RequestMetricFeed;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.ApiDialect;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -10,7 +10,7 @@ import io.synap.analysis.shipper.RequestIngestCommands;
 import io.synap.analysis.store.ApiMonitorSettings;
 import io.synap.analysis.trace.Traceparent;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.lifecycle.extension.AccessRecordWriter;
 import io.vertx.core.MultiMap;

@@ -1,9 +1,9 @@
 package io.synap.server.transport.http;
 
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.command.FieldSchema;
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandHandler;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;

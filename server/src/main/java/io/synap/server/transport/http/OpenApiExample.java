@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.value.BoundedJsonParser;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

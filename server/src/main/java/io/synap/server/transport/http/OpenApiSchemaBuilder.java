@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.FieldSchema;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

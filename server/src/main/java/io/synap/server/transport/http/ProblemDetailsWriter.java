@@ -4,7 +4,7 @@ import io.synap.analysis.loki.LokiApi;
 import io.synap.analysis.share.ShareLinkPages;
 import io.synap.analysis.shipper.LogLineIngestCommands;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.value.JsonResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;

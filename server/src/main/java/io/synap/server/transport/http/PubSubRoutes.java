@@ -1,6 +1,6 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.data.pubsub.PubSubHandlerRegistry;
 import java.util.ArrayList;
 import java.util.List;

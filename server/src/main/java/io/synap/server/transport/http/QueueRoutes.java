@@ -1,6 +1,6 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.data.queue.QueueHandlerRegistry;
 import io.synap.server.data.queue.QueueMessageField;
 import java.util.ArrayList;

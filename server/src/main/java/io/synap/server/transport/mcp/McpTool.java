@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.analysis.tokenbudget.DetailTier;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.List;
 import java.util.Locale;

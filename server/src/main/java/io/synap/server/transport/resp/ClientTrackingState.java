@@ -2,12 +2,12 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.command.CommandFamily;
-import io.synap.server.core.command.CommandFlag;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
 import io.synap.server.core.node.KeyChangeNotifier;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

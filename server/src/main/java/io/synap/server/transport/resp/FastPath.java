@@ -11,11 +11,11 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.KeySpec;
+import io.synap.protocol.command.KeySpec;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.data.stream.StreamService;
 import org.jspecify.annotations.Nullable;
 

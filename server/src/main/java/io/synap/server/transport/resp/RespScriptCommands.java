@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp;
 
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.data.script.LuaScript;
 import io.synap.server.data.script.ScriptCache;
 

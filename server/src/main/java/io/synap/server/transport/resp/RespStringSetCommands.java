@@ -7,8 +7,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import org.jspecify.annotations.Nullable;
 
 /** SET, its older variants, and the commands that return a value and change it. Confined to one event loop. */

@@ -2,7 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.command.CommandFlag;
+import io.synap.protocol.command.CommandFlag;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;

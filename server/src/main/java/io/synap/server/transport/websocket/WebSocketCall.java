@@ -9,7 +9,7 @@ import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.BufferedResultEncoder;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.ConnectionBufferBudget;

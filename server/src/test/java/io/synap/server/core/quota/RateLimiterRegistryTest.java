@@ -2,6 +2,7 @@ package io.synap.server.core.quota;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.command.RateLimitClass;
 import io.synap.server.core.quota.RateLimitSettings.Rate;
 import org.junit.jupiter.api.Test;
 

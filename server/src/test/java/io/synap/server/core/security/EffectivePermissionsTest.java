@@ -2,6 +2,8 @@ package io.synap.server.core.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.server.Eventually;
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.FakeCommandCall;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionEvent;

@@ -2,7 +2,7 @@ package io.synap.server.data.notify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

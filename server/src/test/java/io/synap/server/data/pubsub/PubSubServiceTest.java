@@ -10,7 +10,7 @@ import io.netty.util.concurrent.Future;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.security.PermissionGrant;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.operation.SessionId;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.RetrySafety;
+import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.node.MemoryBudget;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.FieldSchema;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.command.NodeRoleRule;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ReplicationRole;

@@ -9,7 +9,7 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.logs.LogServerFixture;
 import java.io.IOException;

@@ -14,7 +14,7 @@ import io.synap.protocol.v1.ServerFrame;
 import io.synap.protocol.v1.ServerMessage;
 import io.synap.protocol.v1.Value;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.RandomValues;

@@ -9,7 +9,7 @@ import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.security.Namespace;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.Permission;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.presence.PresenceFanOutRegistry;

@@ -1,4 +1,4 @@
-package io.synap.server.core.security;
+package io.synap.protocol.command;
 
 import java.util.Locale;
 

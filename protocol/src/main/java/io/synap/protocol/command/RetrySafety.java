@@ -1,4 +1,4 @@
-package io.synap.server.core.command;
+package io.synap.protocol.command;
 
 /** When a client may retry a command whose reply was lost. */
 public enum RetrySafety {

@@ -1,13 +1,11 @@
-package io.synap.server.core.command;
+package io.synap.protocol.command;
 
+import io.synap.server.core.command.DataReturningWrites;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.server.core.quota.RateLimitClass;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.MissingGrantException;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;

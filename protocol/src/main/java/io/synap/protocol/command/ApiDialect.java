@@ -1,4 +1,4 @@
-package io.synap.server.core.dispatch;
+package io.synap.protocol.command;
 
 /** The format of replies, events and errors. */
 public enum ApiDialect {

@@ -1,4 +1,4 @@
-package io.synap.server.core.command;
+package io.synap.protocol.command;
 
 import io.synap.analysis.command.ListQuerySchema;
 import io.synap.server.core.value.JsonObjectReader;

@@ -1,4 +1,4 @@
-package io.synap.server.core.command;
+package io.synap.protocol.command;
 
 /**
  * Which arguments are keys, in Redis' convention: the first, the last (negative counts from the end)

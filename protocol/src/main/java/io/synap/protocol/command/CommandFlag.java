@@ -1,4 +1,4 @@
-package io.synap.server.core.command;
+package io.synap.protocol.command;
 
 import java.util.Locale;
 

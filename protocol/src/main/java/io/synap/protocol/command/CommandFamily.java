@@ -1,6 +1,5 @@
-package io.synap.server.core.command;
+package io.synap.protocol.command;
 
-import io.synap.server.core.security.PermissionDomain;
 
 /** The family of a command. */
 public enum CommandFamily {

@@ -1,4 +1,4 @@
-package io.synap.server.core.quota;
+package io.synap.protocol.command;
 
 /** How a request counts against the client's rate limit. */
 public enum RateLimitClass {

@@ -1,4 +1,4 @@
-package io.synap.server.core.command;
+package io.synap.protocol.command;
 
 /** The kind of resource that a command argument names. */
 public enum ResourceKind {
