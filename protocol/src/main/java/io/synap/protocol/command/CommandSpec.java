@@ -1,11 +1,8 @@
 package io.synap.protocol.command;
 
-import io.synap.server.core.command.DataReturningWrites;
+import java.util.stream.Stream;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.server.core.security.ClientIdentity;
-import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.MissingGrantException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -15,18 +12,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One command, as every transport knows it. Immutable.
+ * The descriptor of a command, for every transport and for the OpenAPI document. Immutable.
  *
  * <p>A command has a name of the form {@code family.verb}, by which the envelope, WebSockets and clients in the same process
  * call it, a name of the Redis protocol, or both.
  */
 public final class CommandSpec {
-    /**
-     * An argument that holds a name.
-     *
-     * @param argument the field of the JSON payload
-     */
-    public record Name(ResourceKind resource, String argument) {}
+    /** An argument that holds the name of a resource. */
+public record Name(ResourceKind resource, Field field) {
+public String argument() { return field.name(); } }
 
     private final String name;
     private final CommandFamily family;
@@ -40,14 +34,13 @@ public final class CommandSpec {
     private List<Name> names = List.of();
     private FieldSchema takes = FieldSchema.NONE;
     private FieldSchema answers = FieldSchema.NONE;
-    private boolean waits;
+    private FieldSchema pathVariables = FieldSchema.NONE;
+private List<Route> routes = List.of();
+private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     private RetrySafety retry;
     private String label;
-    private Set<Permission> needs;
+    private List<Permission> needs;
     private PermissionDomain domain;
-    private boolean onAll;
-    private boolean secrets;
-    private boolean dangerous;
     private @Nullable RateLimitClass requestClass;
 
     private CommandSpec(
@@ -59,19 +52,19 @@ public final class CommandSpec {
         this.flags = flags;
         this.retry = permission == Permission.READ ? RetrySafety.FREELY : RetrySafety.NEVER;
         this.label = name.substring(name.indexOf('.') + 1);
-        this.needs = EnumSet.of(permission);
+        this.needs = List.of(permission);
         this.domain = family.domain();
     }
 
-    private CommandSpec with(Consumer<CommandSpec> change) {
-        return with(name, change);
+    private CommandSpec copy(Consumer<CommandSpec> change) {
+        return copy(name, change);
     }
 
-    CommandSpec renamed(String otherName) {
-        return with(otherName, _ -> {});
+    public CommandSpec renamed(String otherName) {
+        return copy(otherName, _ -> {});
     }
 
-    private CommandSpec with(String ownName, Consumer<CommandSpec> change) {
+    private CommandSpec copy(String ownName, Consumer<CommandSpec> change) {
         CommandSpec copy = new CommandSpec(ownName, family, permission, summary, flags);
         copy.named = named;
         copy.redisName = redisName;
@@ -80,44 +73,41 @@ public final class CommandSpec {
         copy.names = names;
         copy.takes = takes;
         copy.answers = answers;
-        copy.waits = waits;
+        copy.pathVariables = pathVariables; copy.routes = routes; copy.traits = traits;
         copy.retry = retry;
         copy.label = label;
         copy.needs = needs;
         copy.domain = domain;
-        copy.onAll = onAll;
-        copy.secrets = secrets;
-        copy.dangerous = dangerous;
         copy.requestClass = requestClass;
         change.accept(copy);
         return copy;
     }
 
     /** One that reads what is stored. */
-    static CommandSpec read(CommandFamily family, String name, String summary) {
+    public static CommandSpec read(CommandFamily family, String name, String summary) {
         return new CommandSpec(name, family, Permission.READ, summary, EnumSet.of(CommandFlag.READONLY));
     }
 
     /** One that changes what is stored. */
-    static CommandSpec write(CommandFamily family, String name, String summary) {
+    public static CommandSpec write(CommandFamily family, String name, String summary) {
         return new CommandSpec(name, family, Permission.WRITE, summary, EnumSet.of(CommandFlag.WRITE));
     }
 
     /** One that creates, changes or removes what holds messages or events. */
-    static CommandSpec configure(CommandFamily family, String name, String summary) {
+    public static CommandSpec configure(CommandFamily family, String name, String summary) {
         return new CommandSpec(name, family, Permission.CONFIGURE, summary, EnumSet.of(CommandFlag.WRITE));
     }
 
     /** One that is about nothing stored. */
-    static CommandSpec other(CommandFamily family, Permission permission, String name, String summary) {
+    public static CommandSpec other(CommandFamily family, Permission permission, String name, String summary) {
         return new CommandSpec(name, family, permission, summary, EnumSet.noneOf(CommandFlag.class));
     }
 
     /** @param count arguments with the name; negative for at least that many */
-    CommandSpec redis(String upperName, int count, KeySpec keySpec, CommandFlag... more) {
+    public CommandSpec redis(String upperName, int count, KeySpec keySpec, CommandFlag... more) {
         Set<CommandFlag> all = EnumSet.copyOf(flags);
         Collections.addAll(all, more);
-        return with(spec -> {
+        return copy(spec -> {
             spec.redisName = upperName;
             spec.arity = count;
             spec.keys = keySpec;
@@ -126,95 +116,99 @@ public final class CommandSpec {
     }
 
     /** Adds flags to a command that the Redis protocol does not have. */
-    CommandSpec flagged(CommandFlag first, CommandFlag... more) {
+    public CommandSpec flagged(CommandFlag first, CommandFlag... more) {
         Set<CommandFlag> all = EnumSet.of(first, more);
         all.addAll(flags);
-        return with(spec -> spec.flags = all);
+        return copy(spec -> spec.flags = all);
     }
 
     /** No client can call it by name: it belongs to the Redis protocol or to a route. */
-    CommandSpec unnamed() {
-        return with(spec -> spec.named = false);
+    public CommandSpec unnamed() {
+        return copy(spec -> spec.named = false);
     }
 
-    /** Its arguments can be secrets, so that nothing may show them. */
-    CommandSpec withSecrets() {
-        return with(spec -> spec.secrets = true);
-    }
 
-    /** It is in Redis' category {@code @dangerous}, although it needs no administrator. */
-    CommandSpec dangerous() {
-        return with(spec -> spec.dangerous = true);
-    }
 
     /** Clients can call it by name too. */
-    CommandSpec named() {
-        return with(spec -> spec.named = true);
+    public CommandSpec named() {
+        return copy(spec -> spec.named = true);
     }
 
-    /** These arguments hold names. */
-    CommandSpec of(ResourceKind resource, String... arguments) {
+    /** LEGACY */
+    public CommandSpec of(ResourceKind resource, String... arguments) { return of(resource, Stream.of(arguments).map(each -> Field.string(each, "")).toArray(Field[]::new)); }
+
+    public CommandSpec with(CommandTrait first, CommandTrait... more) {
+        Set<CommandTrait> all = EnumSet.of(first, more);
+        all.addAll(traits);
+        return copy(spec -> spec.traits = all);
+    }
+
+    /** Its arguments beside the names. */
+    public CommandSpec takes(FieldSource... fields) { return copy(spec -> spec.takes = FieldSchema.of(fields)); }
+
+    /** The members of its result. */
+    public CommandSpec answers(FieldSource... fields) { return copy(spec -> spec.answers = FieldSchema.of(fields)); }
+
+    /** Adds an HTTP route. */
+    public CommandSpec at(Route route) {
+        List<Route> all = new ArrayList<>(routes);
+        all.add(route);
+        return copy(spec -> spec.routes = List.copyOf(all));
+    }
+
+    /** The variables of its paths that are none of its arguments. */
+    public CommandSpec pathVariables(Field... variables) { return copy(spec -> spec.pathVariables = FieldSchema.of(variables)); }
+
+    /** These arguments hold names, on which the client needs the permissions. */
+    public CommandSpec of(ResourceKind resource, Field... arguments) {
         List<Name> all = new ArrayList<>(names);
-        for (String argument : arguments) {
+        for (Field argument : arguments) {
             all.add(new Name(resource, argument));
         }
-        return with(spec -> spec.names = List.copyOf(all));
+        return copy(spec -> spec.names = List.copyOf(all));
     }
 
     /** The fields of its JSON payload beside the names, as {@link FieldSchema#of} reads them. */
-    CommandSpec takes(String fields) {
+    public CommandSpec takes(String fields) {
         return takes(FieldSchema.of(fields));
     }
 
-    CommandSpec takes(FieldSchema fields) {
-        return with(spec -> spec.takes = fields);
-    }
 
-    CommandSpec answers(FieldSchema fields) {
-        return with(spec -> spec.answers = fields);
-    }
 
     /** The fields of its JSON result, if that is an object. */
-    CommandSpec answers(String fields) {
+    public CommandSpec answers(String fields) {
         return answers(FieldSchema.of(fields));
     }
 
-    CommandSpec waiting() {
-        return with(spec -> spec.waits = true);
-    }
 
-    CommandSpec retried(RetrySafety when) {
-        return with(spec -> spec.retry = when);
+    public CommandSpec retried(RetrySafety when) {
+        return copy(spec -> spec.retry = when);
     }
 
     /** It needs these permissions instead of {@link #permission}, such as both to read and to write. */
-    CommandSpec needs(Permission first, Permission... more) {
-        return with(spec -> spec.needs = EnumSet.of(first, more));
+    public CommandSpec needs(Permission first, Permission... more) {
+        return copy(spec -> spec.needs = List.copyOf(EnumSet.of(first, more)));
     }
 
-    /** It is about everything in its domain: the client needs its permissions on all names. */
-    CommandSpec onAll() {
-        return with(spec -> spec.onAll = true);
-    }
 
     /** A client can execute it before it is authenticated. */
-    CommandSpec withoutLogin() {
+    public CommandSpec withoutLogin() {
         return flagged(CommandFlag.NO_AUTH, CommandFlag.LOADING);
     }
 
     /** How it counts in the client's quota, if that does not follow from the rest. */
-    CommandSpec counts(RateLimitClass as) {
-        return with(spec -> spec.requestClass = as);
+    public CommandSpec counts(RateLimitClass as) {
+        return copy(spec -> spec.requestClass = as);
     }
 
     /** It is about resources of another domain than its family. */
-    CommandSpec on(PermissionDomain other) {
-        return with(spec -> spec.domain = other);
+    public CommandSpec on(PermissionDomain other) {
+        return copy(spec -> spec.domain = other);
     }
 
     /** Counted with another command, so that the label of its metrics has few values. */
-    CommandSpec countedAs(String operation) {
-        return with(spec -> spec.label = operation);
+    public CommandSpec countedAs(String operation) {
+        return copy(spec -> spec.label = operation);
     }
 
     /** Stable, of the form {@code family.verb}. */
@@ -240,101 +234,25 @@ public final class CommandSpec {
         return permission;
     }
 
-    /** The kind of resources that {@link #require} is about. */
+    /** The kind of resources that {@link #needs} is about. */
     public PermissionDomain domain() {
         return domain;
     }
 
     /** The permissions that a client needs on each name in the arguments. */
-    public Set<Permission> needs() {
-        return Collections.unmodifiableSet(needs);
-    }
+    public List<Permission> needs() { return needs; }
 
-    /**
-     * Refuses a client that is not authenticated, or that could not execute the command with any name.
-     *
-     * @throws SynapException UNAUTHENTICATED or NO_PERMISSION
-     */
-    void admit(ClientIdentity client) {
-        EffectivePermissions rights = client.rights();
-        if (rights.isUnlimited() || has(CommandFlag.NO_AUTH)) {
-            return;
-        }
-        if (!client.isValid()) {
-            throw client.refusal();
-        }
-        if (rights.deniesDangerous() && isDangerous()) {
-            throw new MissingGrantException(domain, name);
-        }
-        if (isForEveryone()) {
-            return;
-        }
-        for (Permission each : needs) {
-            if (onAll && !rights.allowAll(domain, each)) {
-                throw EffectivePermissions.missing(domain, each, "*");
-            }
-            if (!rights.allowAny(domain, each)) {
-                throw EffectivePermissions.missing(domain, each, "");
-            }
-        }
-    }
 
-    /** Whether the client could execute it with some name. */
-    public boolean admits(ClientIdentity client) {
-        try {
-            admit(client);
-            return true;
-        } catch (SynapException refused) {
-            return false;
-        }
-    }
 
     /** Whether every authenticated client may execute it. */
     public boolean isForEveryone() {
         return family == CommandFamily.CONNECTION
-                || (family == CommandFamily.SERVER && permission == Permission.READ && !onAll);
+                || (family == CommandFamily.SERVER && permission == Permission.READ && !has(CommandTrait.ON_ALL_NAMES));
     }
 
-    /** Whether the client may execute the command with every name, so that names need no check. */
-    boolean allowsAll(EffectivePermissions rights) {
-        if (rights.isUnlimited()) {
-            return true;
-        }
-        for (Permission each : needs) {
-            if (!rights.allowAll(domain, each)) {
-                return false;
-            }
-        }
-        return true;
-    }
 
-    /** Whether the client may execute the command with this name. */
-    boolean allows(EffectivePermissions rights, long name, int length) {
-        for (Permission each : needs) {
-            if (!rights.allow(domain, each, name, length)) {
-                return false;
-            }
-        }
-        return true;
-    }
 
-    /**
-     * Checks a name in the command's arguments.
-     *
-     * @throws SynapException NO_PERMISSION, with the missing permission
-     */
-    void require(EffectivePermissions rights, NativeRange name) {
-        for (Permission each : needs) {
-            rights.require(domain, each, name);
-        }
-    }
 
-    /** As {@link #require}, for all names that match a pattern. */
-    void requirePattern(EffectivePermissions rights, byte[] pattern) {
-        for (Permission each : needs) {
-            rights.requirePattern(domain, each, pattern);
-        }
-    }
 
     /** How it counts in the client's quota. Commands that search or change everything, or operate the server, are expensive. */
     public RateLimitClass requestClass() {
@@ -351,17 +269,17 @@ public final class CommandSpec {
 
     /** Whether {@code -@dangerous} denies it. */
     public boolean isDangerous() {
-        return dangerous || (domain == PermissionDomain.ADMIN && permission == Permission.ADMIN);
+        return has(CommandTrait.DANGEROUS) || (domain == PermissionDomain.ADMIN && permission == Permission.ADMIN);
     }
 
     /** Whether its arguments can be secrets. */
     public boolean hasSecrets() {
-        return secrets;
+        return has(CommandTrait.SECRETS);
     }
 
     /** Whether it can change data and return it. */
     public boolean returnsData() {
-        return DataReturningWrites.contains(this);
+        return has(CommandTrait.RETURNS_DATA);
     }
 
     /** Whether it changes what is stored. */
@@ -397,6 +315,27 @@ public final class CommandSpec {
         return flags.contains(flag);
     }
 
+    public boolean has(CommandTrait trait) { return traits.contains(trait); }
+
+    /** Whether it can change something. Redis does not mark scripts as writes. */
+    public boolean mayWrite() { return writes() || (family == CommandFamily.SCRIPT && !has(CommandFlag.READONLY)); }
+    public List<Route> routes() { return routes; }
+
+    /** All arguments but those that stand in a path, where {@code {partition}} is the argument {@code partition_id} too. */
+    public FieldSchema arguments(String path) {
+        FieldSchema all = names.isEmpty() ? takes : FieldSchema.of(names.stream().map(Name::field).toArray(Field[]::new)).and(takes);
+        return all.without(field -> isIn(path, field));
+    }
+
+    /** The field that describes a variable of its paths; null if there is none. */
+    public @Nullable Field pathVariable(String variable) {
+        return pathVariables.and(arguments("")).fields().stream().filter(field -> isIn("{" + variable + "}", field)).findFirst().orElse(null);
+    }
+    private static boolean isIn(String path, Field field) {
+        String variable = "{" + field.name() + "}";
+        return path.contains(variable) || path.contains(variable.replace("_id}", "}"));
+    }
+
     /** The arguments that hold names. */
     public List<Name> names() {
         return names;
@@ -407,16 +346,6 @@ public final class CommandSpec {
         return takes;
     }
 
-    /** All arguments but those that stand in a path, where {@code {partition}} is the argument {@code partition_id} too. */
-    public FieldSchema arguments(String path) {
-        List<String> all = new ArrayList<>();
-        names.forEach(name -> all.add(name.argument()));
-        return FieldSchema.ofStrings(all).and(takes).without(each -> {
-            String field = each.name();
-            String variable = field.endsWith("_id") ? field.substring(0, field.length() - 3) : field;
-            return path.contains("{" + field + "}") || path.contains("{" + variable + "}");
-        });
-    }
 
     /** The fields of its JSON result; none when that is no object. */
     public FieldSchema answers() {
@@ -425,7 +354,7 @@ public final class CommandSpec {
 
     /** Whether it can wait for a message, an event or long work. */
     public boolean waits() {
-        return waits;
+        return has(CommandTrait.WAITS);
     }
 
     public RetrySafety retry() {

@@ -1,106 +1,104 @@
 package io.synap.protocol.command;
 
-import io.synap.analysis.command.ListQuerySchema;
-import io.synap.server.core.value.JsonObjectReader;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Predicate;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
+import java.util.LinkedHashMap;
+import java.util.Collections;
+import java.util.ArrayList;
+import java.util.Set;
 
-/** The schema of a JSON object or a query string, for validation and documentation. Thread-safe, immutable. */
-public final class FieldSchema {
-    public static final FieldSchema NONE = new FieldSchema(List.of());
+/** The fields of a JSON object or a query string, for validation and documentation. Immutable. */
+public final class FieldSchema implements FieldSource, JsonType {
+    public static final FieldSchema NONE = of();
 
-    /** Stands for every name of the form {@code field__operator}. */
-    static final String FILTERS = " *__*";
+    /** LEGACY */
+    public static final String FILTERS = " *__*";
 
-    private static final Set<String> TYPES = Set.of("string", "integer", "number", "boolean", "array", "object", "any");
-
-    /** @param type that of JSON Schema, or "any" */
-    public record Field(String name, String type, boolean required) {}
+    /** The undeclared names that a schema accepts. Each constant includes those before it. */
+    private enum Undeclared { NONE, FILTERS, ALL }
 
     private final List<Field> fields;
     private final Set<String> names;
+    private final Undeclared undeclared;
+    private final String typeName;
+    private final @Nullable Field value;
 
-    /** Which further names are allowed. */
-    private final Predicate<String> others;
-
-    private FieldSchema(List<Field> fields) {
-        this(fields, _ -> false);
+    private FieldSchema(List<Field> declared, Undeclared undeclared, String typeName, @Nullable Field value) {
+        Map<String, Field> byName = new LinkedHashMap<>();
+        for (Field field : declared) { byName.putIfAbsent(field.name(), field); }
+        this.fields = List.copyOf(byName.values());
+        this.names = Collections.unmodifiableSet(new LinkedHashSet<>(byName.keySet()));
+        this.undeclared = undeclared;
+        this.typeName = typeName;
+        this.value = value;
     }
 
-    private FieldSchema(List<Field> fields, Predicate<String> others) {
-        this.others = others;
-        this.fields = fields;
-        this.names = new LinkedHashSet<>(fields.stream().map(Field::name).toList());
+    /** The fields of all parts. Of those with the same name, the first counts. */
+    public static FieldSchema of(FieldSource... parts) {
+        return parts.length == 1 && parts[0] instanceof FieldSchema only ? only : type("", parts);
     }
 
-    /** Fields as "name:type", or "name?:type" when it may be absent, separated by spaces; perhaps with {@link #FILTERS}. */
+    /** LEGACY: fields as "name:type" or "name?:type". */
     public static FieldSchema of(String text) {
-        if (text.contains(FILTERS)) {
-            return of(text.replace(FILTERS, "")).withFilters();
+        if (text.contains(FILTERS)) { return of(text.replace(FILTERS, "")).withFilters(); }
+        return text.isEmpty() ? NONE : of(Stream.of(text.split(" ", -1)).map(each -> each.split(":", 2))
+            .map(each -> new Field(each[0].replace("?", ""), new JsonType.Scalar(each[1]), "", !each[0].endsWith("?"))).toArray(Field[]::new));
+    }
+
+    /** An object type with a name in the OpenAPI document. */
+    public static FieldSchema type(String typeName, FieldSource... parts) {
+        List<Field> all = new ArrayList<>();
+        Undeclared undeclared = Undeclared.NONE;
+        for (FieldSource part : parts) {
+            all.addAll(part.fields());
+            if (part instanceof FieldSchema schema && schema.undeclared.compareTo(undeclared) > 0) { undeclared = schema.undeclared; }
         }
-        List<Field> fields = new ArrayList<>();
-        for (String each : text.split(" ", -1)) {
-            int colon = each.indexOf(':');
-            boolean required = each.charAt(colon - 1) != '?';
-            String type = each.substring(colon + 1);
-            if (!TYPES.contains(type)) {
-                throw new IllegalArgumentException("no such type: " + each);
-            }
-            fields.add(new Field(each.substring(0, required ? colon : colon - 1), type, required));
-        }
-        return new FieldSchema(List.copyOf(fields));
+        return new FieldSchema(all, undeclared, typeName, null);
     }
 
-    /** Required fields that hold strings. */
-    static FieldSchema ofStrings(List<String> names) {
-        return new FieldSchema(
-                names.stream().map(name -> new Field(name, "string", true)).toList());
+    /** The fields of all parts, none of them required. */
+    public static FieldSchema optional(FieldSource... parts) {
+        FieldSchema all = of(parts);
+        List<Field> fields = new ArrayList<>(all.fields);
+        fields.replaceAll(Field::optional);
+        return new FieldSchema(fields, all.undeclared, "", null);
     }
 
-    /** The other fields. */
-    public FieldSchema without(Predicate<Field> left) {
-        return new FieldSchema(
-                fields.stream().filter(field -> !left.test(field)).toList(), others);
+    /** A body that is one value, without declared fields. */
+    public static FieldSchema ofValue(JsonType type, String description) { return new FieldSchema(List.of(), Undeclared.NONE, "", Field.field("", type, description)); }
+    public FieldSchema and(FieldSource... more) { return of(this, of(more)); }
+    public FieldSchema without(Predicate<Field> removed) {
+        List<Field> kept = new ArrayList<>(fields);
+        kept.removeIf(removed);
+        return new FieldSchema(kept, undeclared, "", value);
     }
 
-    /** It also knows every name of the form {@code field__operator} or {@code attributes.NAME}. */
-    FieldSchema withFilters() {
-        return new FieldSchema(fields, name -> name.contains("__") || name.startsWith(ListQuerySchema.ATTRIBUTES));
-    }
+    /** It also accepts {@code field__operator} and {@code attributes.NAME}. Its fields of any type are the filters. */
+    public FieldSchema withFilters() { return new FieldSchema(fields, Undeclared.FILTERS, typeName, value); }
 
-    /** It also knows every other name. */
-    public FieldSchema withOthers() {
-        return new FieldSchema(fields, _ -> true);
-    }
+    /** It also accepts every other name. */
+    public FieldSchema withOthers() { return new FieldSchema(fields, Undeclared.ALL, typeName, value); }
+    public boolean isEmpty() { return fields.isEmpty(); }
 
-    /** The fields of both; those that both have are as they are here. */
-    public FieldSchema and(FieldSchema other) {
-        List<Field> all = new ArrayList<>(fields);
-        other.fields.stream().filter(field -> !names.contains(field.name())).forEach(all::add);
-        return new FieldSchema(List.copyOf(all), others.or(other.others));
-    }
-
-    public boolean isEmpty() {
-        return fields.isEmpty();
-    }
-
+    /** Whether it accepts a field of this name. */
     public boolean knows(String name) {
-        return names.contains(name) || others.test(name);
+        return names.contains(name) || switch (undeclared) {
+            case NONE -> false;
+            case FILTERS -> name.contains("__") || name.startsWith("attributes.");
+            case ALL -> true;
+        };
     }
+    @Override public List<Field> fields() { return fields; }
+    public Set<String> names() { return names; }
 
-    public List<Field> fields() {
-        return fields;
-    }
+    /** Empty unless it is a {@link #type}. */
+    public String typeName() { return typeName; }
 
-    public Set<String> names() {
-        return names;
-    }
-
-    /** Refuses fields that do not belong to the shape. */
-    public JsonObjectReader check(JsonObjectReader given) {
-        return given.only(names, others);
-    }
+    /** Null unless it is {@link #ofValue}. */
+    public @Nullable Field value() { return value; }
+    @Override public String kind() { return "object"; }
 }

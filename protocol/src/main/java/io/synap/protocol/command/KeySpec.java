@@ -21,17 +21,17 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
 
     public static final KeySpec AFTER_STREAMS = new KeySpec(0, 0, 0, "STREAMS", 0, 0);
 
-    static KeySpec range(int first, int last, int step) {
+    public static KeySpec range(int first, int last, int step) {
         return new KeySpec(first, last, step, "", 0, 0);
     }
 
     /** These keys, and as many after an argument as it says: {@code NONE.counted(2)} for EVAL, {@code ONE.counted(2)} for ZUNIONSTORE. */
-    KeySpec counted(int argument) {
+    public KeySpec counted(int argument) {
         return new KeySpec(first, last, step, keyword, argument, optionsAt);
     }
 
     /** These keys, and a destination among the options from an argument on: {@code ONE.storing(2)} for SORT. */
-    KeySpec storing(int argument) {
+    public KeySpec storing(int argument) {
         return new KeySpec(first, last, step, keyword, countAt, argument);
     }
 

@@ -18,7 +18,7 @@ public enum Permission {
     private final String text = name().toLowerCase(Locale.ROOT);
 
     /** Whether a client with this permission has the other one too. */
-    boolean includes(Permission other) {
+    public boolean includes(Permission other) {
         return this == other || this == ADMIN || (this == READ && other == INSPECT);
     }
 

@@ -1,5 +1,11 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.MissingGrantException;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.Authenticator;
@@ -72,7 +78,7 @@ public final class AccessControl {
 
     /** @throws SynapException if the client has no permission, or a rule refuses the command */
     public void check(CommandSpec command, Client client) {
-        command.admit(client.identity());
+        admit(command, client.identity());
         SynapException refusal = refusal(command, client);
         if (refusal != null) {
             throw refusal;
@@ -97,7 +103,7 @@ public final class AccessControl {
      * @throws SynapException if the client no longer has the permission
      */
     public void checkAgain(CommandSpec command, Client client) {
-        command.admit(client.identity());
+        admit(command, client.identity());
     }
 
     /** Whether only permissions matter, see {@link Rule#isOpen}. */
@@ -108,5 +114,24 @@ public final class AccessControl {
             }
         }
         return true;
+    }
+
+    /** Whether the client could execute the command with some name. */
+    public static boolean admits(CommandSpec command, ClientIdentity client) {
+        try { admit(command, client); return true; } catch (SynapException refused) { return false; }
+    }
+
+    /** @throws SynapException UNAUTHENTICATED, or NO_PERMISSION if the client could not execute the command with any name */
+    private static void admit(CommandSpec command, ClientIdentity client) {
+        EffectivePermissions rights = client.rights();
+        if (rights.isUnlimited() || command.has(CommandFlag.NO_AUTH)) { return; }
+        if (!client.isValid()) { throw client.refusal(); }
+        PermissionDomain domain = command.domain();
+        if (rights.deniesDangerous() && command.isDangerous()) { throw new MissingGrantException(domain, command.name()); }
+        if (command.isForEveryone()) { return; }
+        for (Permission each : command.needs()) {
+            if (command.has(CommandTrait.ON_ALL_NAMES) && !rights.allowAll(domain, each)) { throw EffectivePermissions.missing(domain, each, "*"); }
+            if (!rights.allowAny(domain, each)) { throw EffectivePermissions.missing(domain, each, ""); }
+        }
     }
 }

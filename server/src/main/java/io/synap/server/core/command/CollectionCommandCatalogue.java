@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
@@ -71,9 +72,9 @@ public final class CollectionCommandCatalogue {
         }
         if (redis.has(CommandFlag.BLOCKING)) {
             takes.add("wait_ms?:integer");
-            spec = spec.waiting();
+            spec = spec.with(CommandTrait.WAITS);
         }
-        if (mayWrite(redis) && redis.keys().any()) {
+        if (redis.mayWrite() && redis.keys().any()) {
             spec = spec.flagged(CommandFlag.WRITE);
         }
         return spec.takes(String.join(" ", takes))
@@ -81,14 +82,10 @@ public final class CollectionCommandCatalogue {
                 .retried(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY);
     }
 
-    /** Whether a command of the Redis protocol can change something. Redis does not mark scripts as writes. */
-    public static boolean mayWrite(CommandSpec redis) {
-        return redis.writes() || (redis.family() == CommandFamily.SCRIPT && !redis.has(CommandFlag.READONLY));
-    }
 
     private static CommandSpec ofAllScripts(String verb, String summary) {
         return CommandSpec.other(CommandFamily.SCRIPT, Permission.WRITE, "script." + verb, summary)
-                .onAll();
+                .with(CommandTrait.ON_ALL_NAMES);
     }
 
     /** The fields of a result; none if it is only one value. */
@@ -187,7 +184,7 @@ public final class CollectionCommandCatalogue {
 
     private static CommandSpec stats(CommandFamily family, String prefix, String things, String answers) {
         return CommandSpec.read(family, prefix + ".stats", "Returns figures about all " + things + ".")
-                .onAll()
+                .with(CommandTrait.ON_ALL_NAMES)
                 .answers(answers);
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,7 @@ public final class CommandCatalogue {
                     PerformanceCommandCatalogue.ALL,
                     LogCommandCatalogue.ALL)
             .flatMap(List::stream)
-            .toList());
+            .toList()).stream().map(spec -> DataReturningWrites.contains(spec) ? spec.with(CommandTrait.RETURNS_DATA) : spec).toList();
 
     private static final Map<String, CommandSpec> BY_NAME =
             ALL.stream().collect(Collectors.toUnmodifiableMap(CommandSpec::name, Function.identity()));

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
 
@@ -210,7 +211,7 @@ final class KeyCommandCatalogue {
                         .of(ResourceKind.KEY, "key"),
                 CommandSpec.read(CommandFamily.KEY, "key.randomkey", "Returns a random key.")
                         .answers("key:any")
-                        .onAll()
+                        .with(CommandTrait.ON_ALL_NAMES)
                         .redis("RANDOMKEY", 1, KeySpec.NONE),
                 CommandSpec.other(CommandFamily.KEY, Permission.READ, "key.object", "Shows how a value is stored.")
                         .redis("OBJECT", -2, KeySpec.NONE)
@@ -270,14 +271,14 @@ final class KeyCommandCatalogue {
                 all("keys", "Returns the keys that match a pattern.")
                         .takes(PAGE)
                         .answers(KEYS)
-                        .dangerous()
+                        .with(CommandTrait.DANGEROUS)
                         .redis("KEYS", 2, KeySpec.NONE),
                 all("dbsize", "Returns the number of keys.")
                         .answers("size:integer")
-                        .onAll()
+                        .with(CommandTrait.ON_ALL_NAMES)
                         .redis("DBSIZE", 1, KeySpec.NONE, FAST),
                 all("stats", "Returns figures about all keys.")
-                        .onAll()
+                        .with(CommandTrait.ON_ALL_NAMES)
                         .answers("total_keys:integer expiring_keys:integer total_memory_bytes:integer operations:object"
                                 + " hit_rate:number"),
                 all("watch", "Subscribes to the changes of a key."),
@@ -288,20 +289,20 @@ final class KeyCommandCatalogue {
                         .unnamed(),
                 CommandSpec.write(CommandFamily.KV, "kv.swapdb", "Exchanges two databases.")
                         .needs(Permission.READ, Permission.WRITE)
-                        .onAll()
-                        .dangerous()
+                        .with(CommandTrait.ON_ALL_NAMES)
+                        .with(CommandTrait.DANGEROUS)
                         .redis("SWAPDB", 3, KeySpec.NONE, FAST)
                         .unnamed(),
                 CommandSpec.write(CommandFamily.KV, "kv.flushall", "Removes all keys.")
                         .answers("flushed:integer")
-                        .onAll()
-                        .dangerous()
+                        .with(CommandTrait.ON_ALL_NAMES)
+                        .with(CommandTrait.DANGEROUS)
                         .redis("FLUSHALL", -1, KeySpec.NONE)
                         .countedAs("flush"),
                 CommandSpec.write(CommandFamily.KV, "kv.flushdb", "Removes the keys of one database.")
                         .answers("flushed:integer")
-                        .onAll()
-                        .dangerous()
+                        .with(CommandTrait.ON_ALL_NAMES)
+                        .with(CommandTrait.DANGEROUS)
                         .redis("FLUSHDB", -1, KeySpec.NONE)
                         .countedAs("flush"));
     }
@@ -312,7 +313,7 @@ final class KeyCommandCatalogue {
                         .redis("DUMP", 2, KeySpec.ONE)
                         .unnamed(),
                 CommandSpec.write(CommandFamily.KEY, "key.restore", "Creates a key from what DUMP has returned.")
-                        .dangerous()
+                        .with(CommandTrait.DANGEROUS)
                         .redis("RESTORE", -4, KeySpec.ONE, DENYOOM)
                         .unnamed());
     }

@@ -48,7 +48,7 @@ public final class LeaderForwardingPolicy {
         boolean mayBeOlder = client.allowsStaleReads()
                 && command.needsData()
                 && !command.writes()
-                && !(command.keys().any() && CollectionCommandCatalogue.mayWrite(command))
+                && !(command.keys().any() && command.mayWrite())
                 && node.role() == ReplicationRole.REPLICA
                 && leadership.hasLeaderContact();
         return !mayBeOlder;

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
@@ -71,13 +72,13 @@ public final class LogCommandCatalogue {
                 .answers(shape(command.answers()))
                 .counts(command.has(LogCommand.Trait.AI) ? RateLimitClass.AI : RateLimitClass.GENERAL);
         if (command.has(LogCommand.Trait.PUBLIC)) {
-            spec = spec.flagged(CommandFlag.NO_AUTH).withSecrets();
+            spec = spec.flagged(CommandFlag.NO_AUTH).with(CommandTrait.SECRETS);
         }
         spec = administers ? spec.on(PermissionDomain.ADMIN) : spec;
         spec = command.has(LogCommand.Trait.REPLAYS) ? spec.on(PermissionDomain.REPLAY) : spec;
         spec = command.has(LogCommand.Trait.ON_QUEUES) ? spec.on(PermissionDomain.QUEUE) : spec;
         spec = command.has(LogCommand.Trait.CONSUMES) ? spec.needs(Permission.READ) : spec;
-        spec = command.isLong() ? spec.waiting() : spec;
+        spec = command.isLong() ? spec.with(CommandTrait.WAITS) : spec;
         return command.isNamed() ? spec : spec.unnamed();
     }
 

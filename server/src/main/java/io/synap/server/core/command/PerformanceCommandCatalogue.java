@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
@@ -47,7 +48,7 @@ public final class PerformanceCommandCatalogue {
 
     /** It needs the same permission as the metrics. */
     private static CommandSpec read(String verb, String summary) {
-        return command(Permission.READ, verb, summary).onAll();
+        return command(Permission.READ, verb, summary).with(CommandTrait.ON_ALL_NAMES);
     }
 
     /** It changes the stored baselines. */

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.FAST;
 import static io.synap.protocol.command.CommandFlag.LOADING;
 import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
@@ -52,7 +53,7 @@ final class PubSubCommandCatalogue {
                         .answers("topic?:string subscriber_count:integer")
                         .of(ResourceKind.CHANNEL, "topic"),
                 command(Permission.READ, "stats", "Returns figures about all channels.")
-                        .onAll()
+                        .with(CommandTrait.ON_ALL_NAMES)
                         .answers("total_topics:integer total_subscribers:integer total_wildcard_subscriptions:integer"
                                 + " messages_published:integer messages_delivered:integer slow_consumers:integer"));
     }
@@ -73,7 +74,7 @@ final class PubSubCommandCatalogue {
                 changes("read", "Returns changes of what is stored, and can wait for them.")
                         .takes("family?:any families?:array match?:any limit?:integer wait_ms?:integer cursor?:string")
                         .answers("data:array metadata:object")
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 changes("subscribe", "Subscribes to the changes of what is stored."),
                 changes("unsubscribe", "Ends a subscription to changes.").flagged(LOADING),
                 ofConnection("list", "Lists the subscriptions of the connection."),

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
@@ -59,7 +60,7 @@ final class QueueCommandCatalogue {
                 write("receive", "Delivers messages under a lease, and can wait for them.")
                         .takes("max?:integer consumer?:string wait_ms?:integer no_ack?:boolean type?:string " + LEASE)
                         .answers("messages:array")
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .needs(Permission.READ)
                         .redis("QRECEIVE", -3, KeySpec.ONE, BLOCKING),
                 write("consume", "Delivers one message, in the form of the published protocol.")

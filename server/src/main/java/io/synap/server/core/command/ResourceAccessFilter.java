@@ -26,8 +26,9 @@ public final class ResourceAccessFilter {
     private ResourceAccessFilter(CommandSpec command, EffectivePermissions rights) {
         this.command = command;
         this.rights = rights;
-        this.all = command.allowsAll(rights);
-    }
+        this.all = rights.isUnlimited() || allowsAll(command, rights); }
+
+private static boolean allowsAll(CommandSpec command, EffectivePermissions rights) {for (Permission each : command.needs()) { if (!rights.allowAll(command.domain(), each)) { return false; } } return true; }
 
     public static ResourceAccessFilter of(CommandSpec command, EffectivePermissions rights) {
         return rights.isUnlimited() ? ALL : new ResourceAccessFilter(command, rights);
@@ -54,8 +55,9 @@ public final class ResourceAccessFilter {
 
     /** Whether it contains a name in native memory. */
     public boolean contains(long name, int length) {
-        return all || command.allows(rights, name, length);
-    }
+        return all || allows(name, length); }
+
+private boolean allows(long name, int length) {for (Permission each : command.needs()) { if (!rights.allow(command.domain(), each, name, length)) { return false; } } return true; }
 
     /**
      * Selects the names of a list, for one thread. A list is filtered before it is cut into pages, because a cursor shows the last name
@@ -72,7 +74,7 @@ public final class ResourceAccessFilter {
     /** @throws SynapException NO_PERMISSION, with the missing permission, if it does not contain the name */
     public void require(NativeRange name) {
         if (!all) {
-            command.require(rights, name);
+            for (Permission each : command.needs()) { rights.require(command.domain(), each, name); }
         }
     }
 
@@ -103,7 +105,7 @@ public final class ResourceAccessFilter {
      */
     public void requirePattern(byte[] pattern) {
         if (!all) {
-            command.requirePattern(rights, pattern);
+            for (Permission each : command.needs()) { rights.requirePattern(command.domain(), each, pattern); }
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.FAST;
 import static io.synap.protocol.command.CommandFlag.LOADING;
@@ -32,11 +33,11 @@ final class ServerCommandCatalogue {
     private static List<CommandSpec> connection() {
         return List.of(
                 connection("HELLO", -1, "Selects the protocol version.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
-                        .withSecrets(),
+                        .with(CommandTrait.SECRETS),
                 connection("AUTH", -2, "Authenticates the connection.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
                         .takes("token?:string user?:string password?:string")
                         .answers("success:boolean user:string")
-                        .withSecrets()
+                        .with(CommandTrait.SECRETS)
                         .named(),
                 connection("PING", -1, "Returns PONG, or its argument.", FAST),
                 connection("ECHO", 2, "Returns its argument.", LOADING, STALE, FAST),
@@ -75,7 +76,7 @@ final class ServerCommandCatalogue {
                 server(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE),
                 server(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings."),
                 server(Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
-                        .withSecrets(),
+                        .with(CommandTrait.SECRETS),
                 server(Permission.READ, "TIME", 1, "Returns the server's time.", LOADING, STALE, FAST),
                 server(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST),
                 server(Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
@@ -96,7 +97,7 @@ final class ServerCommandCatalogue {
                                 LOADING,
                                 STALE,
                                 NO_AUTH)
-                        .withSecrets(),
+                        .with(CommandTrait.SECRETS),
                 admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE),
                 server(Permission.READ, "CLUSTER", -2, "Reports on the cluster."),
                 admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE));
@@ -111,7 +112,7 @@ final class ServerCommandCatalogue {
                                 "Waits until replicas have the last write of the connection.",
                                 NOSCRIPT,
                                 BLOCKING)
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 server(
                                 Permission.READ,
                                 "WAITAOF",
@@ -119,7 +120,7 @@ final class ServerCommandCatalogue {
                                 "Waits until the last write of the connection is on disk, here and on replicas.",
                                 NOSCRIPT,
                                 BLOCKING)
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 admin("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT),
                 admin("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT),
                 admin("BGREWRITEAOF", 1, "Takes a snapshot and trims the log.", NOSCRIPT),
@@ -131,7 +132,7 @@ final class ServerCommandCatalogue {
         return List.of(
                 named(Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
                         .answers("node:string leader:string term:integer feature_level:integer members:array")
-                        .onAll(),
+                        .with(CommandTrait.ON_ALL_NAMES),
                 named(Permission.ADMIN, "cluster.drain", "Lets another member lead instead of this one.")
                         .takes("node?:string to?:string")
                         .answers("changed:boolean"),
@@ -140,7 +141,7 @@ final class ServerCommandCatalogue {
                         .answers("changed:boolean"),
                 named(Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
                         .answers("groups:array")
-                        .onAll(),
+                        .with(CommandTrait.ON_ALL_NAMES),
                 named(
                                 Permission.ADMIN,
                                 "cluster.add_group",
@@ -185,7 +186,7 @@ final class ServerCommandCatalogue {
                 named(Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
                         .answers("role:string history:string operations:integer port:integer primary?:object"
                                 + " replicas:array")
-                        .onAll(),
+                        .with(CommandTrait.ON_ALL_NAMES),
                 named(Permission.ADMIN, "replication.follow", "Makes the server a replica of another one.")
                         .takes("address:string replace?:boolean")
                         .answers("role:string changed:boolean"),
@@ -201,7 +202,7 @@ final class ServerCommandCatalogue {
                         .withoutLogin(),
                 route(Permission.READ, "server.metrics", "Returns metrics.")
                         .counts(RateLimitClass.FREE)
-                        .onAll(),
+                        .with(CommandTrait.ON_ALL_NAMES),
                 route(Permission.READ, "server.page", "Returns a web page, or one of its files.")
                         .withoutLogin(),
                 route(Permission.READ, "server.openapi", "Returns the description of all routes.")

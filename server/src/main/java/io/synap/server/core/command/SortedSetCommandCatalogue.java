@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
@@ -104,14 +105,14 @@ final class SortedSetCommandCatalogue {
                                 "Sorts a list, set or sorted set, and returns or stores the result.")
                         .unnamed()
                         .needs(Permission.READ, Permission.WRITE)
-                        .dangerous()
+                        .with(CommandTrait.DANGEROUS)
                         .redis("SORT", -2, KeySpec.ONE.storing(2), DENYOOM),
                 CommandSpec.read(
                                 CommandFamily.KEY,
                                 "key.sort_ro",
                                 "Sorts a list, set or sorted set, and returns the result.")
                         .unnamed()
-                        .dangerous()
+                        .with(CommandTrait.DANGEROUS)
                         .redis("SORT_RO", -2, KeySpec.ONE));
     }
 

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
@@ -74,13 +75,13 @@ final class StreamCommandCatalogue {
                 read("consume", "Returns the events of a room from an offset on, and can wait for them.")
                         .takes("from_offset?:integer limit?:integer wait_ms?:integer")
                         .answers("events:array next_offset:integer")
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .redis("SREAD", -4, KeySpec.ONE),
                 read("read", "Returns a page of a room's events, and can wait for them.")
                         .takes("from?:string limit?:integer wait_ms?:integer reverse?:boolean correlation_id?:string"
                                 + " cursor?:string")
                         .answers(LIST)
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .countedAs("consume"),
                 read("get", "Returns one event.")
                         .takes("offset:integer")
@@ -97,7 +98,7 @@ final class StreamCommandCatalogue {
                                 CommandFamily.STREAM,
                                 "stream.xread",
                                 "Returns the events after an id, and can wait for them.")
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .redis("XREAD", -4, KeySpec.AFTER_STREAMS, BLOCKING)
                         .unnamed()
                         .countedAs("consume"),
@@ -198,12 +199,12 @@ final class StreamCommandCatalogue {
                 ofGroup("receive", "Delivers events of a group to a consumer, and can wait for them.")
                         .takes("consumer:string limit?:integer lease_ms?:integer no_ack?:boolean wait_ms?:integer")
                         .answers("data:array")
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 CommandSpec.write(
                                 CommandFamily.STREAM,
                                 "stream.xreadgroup",
                                 "Delivers events of a group to a consumer, and can wait for them.")
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .needs(Permission.READ)
                         .redis("XREADGROUP", -7, KeySpec.AFTER_STREAMS, BLOCKING)
                         .unnamed()

@@ -1,5 +1,6 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
@@ -35,7 +36,7 @@ final class TopicCommandCatalogue {
                 topic(CommandSpec::read, "consume", "Returns the events of a partition, and can wait for them.")
                         .takes("partition_id:integer from_offset?:integer limit?:integer wait_ms?:integer")
                         .answers("topic:string partition_id:integer events:array next_offset:integer count:integer")
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 topic(CommandSpec::read, "subscribe", "Subscribes to the events of a partition."),
                 topic(CommandSpec::read, "unsubscribe", "Ends a subscription to a partition.")
                         .flagged(CommandFlag.LOADING),

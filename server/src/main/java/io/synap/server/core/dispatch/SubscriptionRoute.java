@@ -1,5 +1,6 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.ApiDialect;
 
 /**
@@ -8,7 +9,6 @@ import io.synap.protocol.command.ApiDialect;
  *
  * @param command the command in the catalogue that does the same
  * @param template the path with {names} for its variable parts, in the order in which the source reads them
- * @param query the fields of the query, as {@link io.synap.protocol.command.FieldSchema#of} reads them
  * @param about one line for the documentation
  * @param dialect the form of events and errors
  */
@@ -16,7 +16,7 @@ public record SubscriptionRoute(
         Transport transport,
         String command,
         String template,
-        String query,
+        FieldSchema query,
         String about,
         ApiDialect dialect,
         SubscriptionSource source) {
@@ -27,19 +27,28 @@ public record SubscriptionRoute(
     }
 
     public static SubscriptionRoute webSocket(
-            String command, String template, String query, String about, SubscriptionSource source) {
+            String command, String template, FieldSchema query, String about, SubscriptionSource source) {
         return new SubscriptionRoute(Transport.WEB_SOCKET, command, template, query, about, ApiDialect.REST, source);
     }
 
     /** Server-sent events, for clients that accept text/event-stream if the path has another answer too. */
     public static SubscriptionRoute events(
-            String command, String template, String query, String about, SubscriptionSource source) {
+            String command, String template, FieldSchema query, String about, SubscriptionSource source) {
         return new SubscriptionRoute(
                 Transport.SERVER_SENT_EVENTS, command, template, query, about, ApiDialect.REST, source);
     }
 
     /** The same source at a path of the hivellm/synap-compatible API. */
-    public SubscriptionRoute published(String otherTemplate, String otherQuery) {
+    public SubscriptionRoute published(String otherTemplate, FieldSchema otherQuery) {
         return new SubscriptionRoute(transport, command, otherTemplate, otherQuery, about, ApiDialect.SHORT, source);
     }
+
+    /** LEGACY */
+    public static SubscriptionRoute webSocket(String command, String template, String query, String about, SubscriptionSource source) { return webSocket(command, template, FieldSchema.of(query), about, source); }
+
+    /** LEGACY */
+    public static SubscriptionRoute events(String command, String template, String query, String about, SubscriptionSource source) { return events(command, template, FieldSchema.of(query), about, source); }
+
+    /** LEGACY */
+    public SubscriptionRoute published(String otherTemplate, String otherQuery) { return published(otherTemplate, FieldSchema.of(otherQuery)); }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.core.value;
 
+import io.synap.protocol.command.FieldSchema;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -123,8 +124,10 @@ public final class JsonObjectReader implements RequestParameters {
         return only(known, _ -> false);
     }
 
-    /** The same, but it also accepts the names that pass a test. */
-    public JsonObjectReader only(Set<String> known, Predicate<String> others) {
+    /** Rejects fields that the schema does not accept. */
+public JsonObjectReader only(FieldSchema schema) { return only(schema.names(), schema::knows); }
+
+private JsonObjectReader only(Set<String> known, Predicate<String> others) {
         known.forEach(this::asked);
         for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
             String name = names.next();

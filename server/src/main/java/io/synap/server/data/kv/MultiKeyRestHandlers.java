@@ -106,7 +106,7 @@ public final class MultiKeyRestHandlers {
         if (fields.any("pairs") instanceof ArrayNode pairs) {
             for (JsonNode pair : pairs) {
                 if (pair.isObject()) {
-                    PAIR.check(JsonObjectReader.of(pair));
+                    JsonObjectReader.of(pair).only(PAIR);
                 }
             }
         }

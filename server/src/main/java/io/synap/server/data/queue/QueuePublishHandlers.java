@@ -48,7 +48,7 @@ final class QueuePublishHandlers {
         traceparent = call.traceparent();
         if (several) {
             for (JsonNode message : fields.array("messages", limits.batchMax())) {
-                add(MESSAGE.check(JsonObjectReader.of(message)));
+                add(JsonObjectReader.of(message).only(MESSAGE));
             }
         } else {
             add(fields);

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.synap.server.core.account.AccountHandlers;
 import io.synap.protocol.command.FieldSchema;
 import java.util.List;
@@ -52,7 +53,7 @@ final class AccountRoutes {
                         .command("user.change", "Takes a role from a user.")
                         .answers(DONE),
                 HttpRoute.get(ROLES).command("role.list"),
-                HttpRoute.put(ROLES + "/{name}").taking(HttpRoute.Body.JSON).command("role.set"),
+                HttpRoute.put(ROLES + "/{name}").taking(Route.Body.JSON).command("role.set"),
                 HttpRoute.delete(ROLES + "/{name}").command("role.remove")));
     }
 }

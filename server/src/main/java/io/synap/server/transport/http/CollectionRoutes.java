@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.table.RespCommandMapping;
@@ -178,10 +179,10 @@ final class CollectionRoutes {
             String path = prefix + words[1];
             HttpRoute route = switch (words[0]) {
                 case "GET" -> HttpRoute.get(path);
-                case "PUT" -> HttpRoute.put(path).taking(HttpRoute.Body.JSON);
+                case "PUT" -> HttpRoute.put(path).taking(Route.Body.JSON);
                 case "PATCH" -> HttpRoute.patch(path);
                 case "DELETE" ->
-                    HttpRoute.delete(path).taking(prefix.isEmpty() ? HttpRoute.Body.JSON : HttpRoute.Body.NONE);
+                    HttpRoute.delete(path).taking(prefix.isEmpty() ? Route.Body.JSON : Route.Body.NONE);
                 default -> HttpRoute.post(path);
             };
             RespCommandMapping row = RespCommandMappings.find(words[2]);
@@ -204,12 +205,12 @@ final class CollectionRoutes {
                 variables.add(part.substring(1, part.length() - 1));
             }
         }
-        boolean hasBody = route.body() != HttpRoute.Body.NONE;
+        boolean hasBody = route.body() != Route.Body.NONE;
         Map<String, String> defaults = DEFAULTS.getOrDefault(route.template(), Map.of());
         FieldSchema takes = CommandCatalogue.get(row.name()).takes();
         // A query has no lists.
         FieldSchema others = takes.without(field ->
-                variables.contains(field.name()) || (!hasBody && field.type().equals("array")));
+                variables.contains(field.name()) || (!hasBody && field.type().kind().equals("array")));
         return (hasBody ? route.reads(others) : route.query(others))
                 .answers(CollectionCommandCatalogue.answers(row.results()))
                 .by(exchange -> rows.execute(

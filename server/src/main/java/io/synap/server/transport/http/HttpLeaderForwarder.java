@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
@@ -208,7 +209,7 @@ final class HttpLeaderForwarder {
     }
 
     private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest to) {
-        if (exchange.takes(HttpRoute.Body.STREAM)) {
+        if (exchange.takes(Route.Body.STREAM)) {
             return pipe(exchange, to);
         }
         to.headers().remove(HeaderNames.CONTENT_LENGTH);

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.LeaderRouter;
@@ -158,9 +159,9 @@ final class HttpRequestDispatcher {
     /** Executes a request on this node. */
     private void execute(HttpServerExchange exchange) {
         try {
-            if (exchange.route().body() == HttpRoute.Body.NONE) {
+            if (exchange.route().body() == Route.Body.NONE) {
                 run(exchange);
-            } else if (exchange.takes(HttpRoute.Body.STREAM)) {
+            } else if (exchange.takes(Route.Body.STREAM)) {
                 exchange.body.arrivesAs(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
                 run(exchange);
             } else {
@@ -350,7 +351,7 @@ final class HttpRequestDispatcher {
         String type = exchange.header(HeaderNames.CONTENT_TYPE);
         if (type != null && !route.body().isOpaque()) {
             boolean json = ContentTypes.isJson(type);
-            if (route.body() == HttpRoute.Body.JSON && !json && !ContentTypes.mayBeJson(type)) {
+            if (route.body() == Route.Body.JSON && !json && !ContentTypes.mayBeJson(type)) {
                 throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "this route requires application/json");
             }
             if (json && ContentTypes.hasForeignCharset(type)) {
@@ -384,8 +385,8 @@ final class HttpRequestDispatcher {
     }
 
     private static boolean isReadAsJson(HttpServerExchange exchange) {
-        return exchange.route().body() == HttpRoute.Body.JSON
-                || (exchange.takes(HttpRoute.Body.RAW)
+        return exchange.route().body() == Route.Body.JSON
+                || (exchange.takes(Route.Body.RAW)
                         && exchange.bodyIsJson()
                         && !exchange.query().flag("raw"));
     }

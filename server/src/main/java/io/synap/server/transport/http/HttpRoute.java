@@ -1,5 +1,7 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
+import io.synap.protocol.command.Route.Body;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
@@ -20,23 +22,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A route without a handler executes the command that it names.
  */
 public final class HttpRoute {
-    /** The kind of body that a request has. */
-    public enum Body {
-        NONE,
-        /** A JSON document. */
-        JSON,
-        /** Any bytes, or JSON if the content type says so. */
-        RAW,
-        /** Any bytes with any Content-Encoding, as a shipper of logs sends them. */
-        BYTES,
-        /** The same without a limit. The handler reads them while they arrive. */
-        STREAM;
-
-        /** Whether the server leaves the content to the handler. */
-        boolean isOpaque() {
-            return this == BYTES || this == STREAM;
-        }
-    }
 
     private final HttpMethod method;
     private String template;
@@ -174,7 +159,7 @@ public final class HttpRoute {
         return query(FieldSchema.of(fields));
     }
 
-    HttpRoute query(FieldSchema fields) {
+    public HttpRoute query(FieldSchema fields) {
         return with(route -> route.query = fields);
     }
 
@@ -376,5 +361,12 @@ public final class HttpRoute {
             }
         }
         return true;
+    }
+
+    /** Binds a declared route to its handler. */
+    public HttpRoute(CommandSpec spec, Route declared, RouteHandler handler) {
+        this(HttpMethod.valueOf(declared.method()), declared.template(), declared.body(), handler);
+        command = spec.name(); summary = declared.summaryOf(spec); dialect = declared.dialect(); query = declared.queryOf(spec); request = declared.requestOf(spec); response = declared.responseOf(spec);
+        media = declared.media(); status = declared.status(); conditional = declared.conditional(); changing = declared.changes(); isPublic = declared.isPublic();
     }
 }

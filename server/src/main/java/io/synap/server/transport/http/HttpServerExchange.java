@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
@@ -119,7 +120,7 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     /** Whether the route accepts this kind of body. */
-    public boolean takes(HttpRoute.Body kind) {
+    public boolean takes(Route.Body kind) {
         return route().body() == kind;
     }
 
@@ -178,7 +179,7 @@ public final class HttpServerExchange extends PendingReply {
     public JsonObjectReader fields() {
         JsonObjectReader fields = body.size() == 0 ? JsonObjectReader.of(null) : JsonObjectReader.of(json());
         HttpRoute route = route();
-        return route.dialect() == ApiDialect.REST ? route.request().check(fields) : fields;
+        return route.dialect() == ApiDialect.REST ? fields.only(route.request()) : fields;
     }
 
     @Override

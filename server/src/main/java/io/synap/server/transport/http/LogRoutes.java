@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.LogCommand;
@@ -90,11 +91,11 @@ final class LogRoutes {
         return route.describedAsCommand().by(exchange -> execute(command, variables, exchange));
     }
 
-    private static HttpRoute.Body body(LogCommand command) {
+    private static Route.Body body(LogCommand command) {
         return switch (command.body()) {
-            case ARGUMENTS -> HttpRoute.Body.JSON;
-            case BYTES -> HttpRoute.Body.BYTES;
-            case STREAM -> HttpRoute.Body.STREAM;
+            case ARGUMENTS -> Route.Body.JSON;
+            case BYTES -> Route.Body.BYTES;
+            case STREAM -> Route.Body.STREAM;
         };
     }
 
@@ -102,7 +103,7 @@ final class LogRoutes {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         exchange.query().forEach(arguments::put);
         arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
-        if (exchange.takes(HttpRoute.Body.JSON)) {
+        if (exchange.takes(Route.Body.JSON)) {
             LogAnalysisHandlers.copy(exchange.fields(), exchange.route().request(), arguments);
         }
         for (int i = 0; i < variables.size(); i++) {
@@ -119,10 +120,10 @@ final class LogRoutes {
     }
 
     private static InputStream body(HttpServerExchange exchange) {
-        if (exchange.takes(HttpRoute.Body.STREAM)) {
+        if (exchange.takes(Route.Body.STREAM)) {
             return exchange.body.stream();
         }
-        return exchange.takes(HttpRoute.Body.BYTES) ? new WholeBody(exchange.body()) : InputStream.nullInputStream();
+        return exchange.takes(Route.Body.BYTES) ? new WholeBody(exchange.body()) : InputStream.nullInputStream();
     }
 
     private static Map<String, String> headers(HttpServerExchange exchange) {

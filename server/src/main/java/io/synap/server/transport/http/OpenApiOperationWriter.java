@@ -1,5 +1,9 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.JsonType;
+import java.util.stream.Collectors;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Route;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -16,7 +20,7 @@ import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.protocol.command.Permission;
 import io.synap.server.transport.http.OpenApiExample.Content;
-import io.synap.server.transport.http.OpenApiSchemaBuilder.Place;
+import io.synap.server.transport.http.OpenApiGlossary.Place;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Locale;
@@ -63,7 +67,7 @@ final class OpenApiOperationWriter {
             operation.put("description", "It needs no login: its path is the secret. It ignores unknown parameters.");
         } else if (!command.isForEveryone()) {
             String permission =
-                    (command.needs().contains(Permission.INSPECT) ? Permission.INSPECT : command.permission()).text();
+                    command.needs().stream().map(Permission::text).collect(Collectors.joining("` and `"));
             String others = route.query().knows("unknown") ? "It ignores unknown parameters. " : "";
             operation.put("description", (hasFilters() ? FILTERS : others) + "Permission: `" + permission + "`.");
         }
@@ -81,14 +85,14 @@ final class OpenApiOperationWriter {
     }
 
     private boolean hasFilters() {
-        return route.query().fields().stream().anyMatch(field -> field.type().equals("any"));
+        return route.query().fields().stream().anyMatch(field -> field.type().kind().equals("any"));
     }
 
     private void addParameters() {
         for (String segment : route.template().split("/", -1)) {
             if (segment.startsWith("{")) {
                 String name = segment.substring(1, segment.length() - 1);
-                parameters().add(parameter(new FieldSchema.Field(name, "any", true), "path", command.name()));
+                Field known = command.pathVariable(name); parameters().add(parameter(known == null || known.description().isEmpty() ? Field.any(name, "") : Field.field(name, known.type(), known.description()), "path", command.name()));
             }
         }
         route.query().fields().forEach(field -> parameters().add(parameter(field, "query", command.name())));
@@ -101,7 +105,7 @@ final class OpenApiOperationWriter {
         boolean isGet = route.method().equals(HttpMethod.GET);
         if (!isGet && !route.isPublic()) {
             // Released versions list it here, so programs find it without following a reference.
-            parameters().add(parameter(new FieldSchema.Field(DurabilityRequirement.DISK, "any", false), "query", ""));
+            parameters().add(parameter(new Field(DurabilityRequirement.DISK, JsonType.ANY, "", false), "query", ""));
             share("query", DurabilityRequirement.REPLICAS, DurabilityRequirement.TIMEOUT);
         }
         if ((isGet && command.needsData() && !route.changes() && !route.isPublic())
@@ -118,16 +122,16 @@ final class OpenApiOperationWriter {
         for (String name : names) {
             components
                     .withObjectProperty("parameters")
-                    .set(name, parameter(new FieldSchema.Field(name, "any", false), in, ""));
+                    .set(name, parameter(new Field(name, JsonType.ANY, "", false), in, ""));
             parameters().addObject().put("$ref", "#/components/parameters/" + name);
         }
     }
 
-    private ObjectNode parameter(FieldSchema.Field field, String in, String scope) {
+    private ObjectNode parameter(Field field, String in, String scope) {
         boolean inPath = in.equals("path");
         // The filters of a list have no type of their own. They compare the field of the response, written as text.
-        boolean isFilter = !inPath && !scope.isEmpty() && field.type().equals("any");
-        ObjectNode schema = fields.field(field, inPath ? Place.PATH : Place.REQUEST, scope);
+        boolean isFilter = !inPath && !scope.isEmpty() && field.type().kind().equals("any");
+        ObjectNode schema = !field.description().isEmpty() ? fields.field(field, true) : fields.glossary.field(field, inPath ? Place.PATH : Place.REQUEST, scope);
         ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", in);
         parameter.put("required", field.required());
         if (schema.has("description")) {
@@ -145,13 +149,13 @@ final class OpenApiOperationWriter {
     }
 
     private void addBody() {
-        if (route.body() == HttpRoute.Body.NONE) {
+        if (route.body() == Route.Body.NONE) {
             return;
         }
         ObjectNode content = operation.objectNode();
-        boolean required = route.body() != HttpRoute.Body.JSON;
+        boolean required = route.body() != Route.Body.JSON;
         if (!route.body().isOpaque()) {
-            ObjectNode schema = fields.body(route.request(), Place.REQUEST, command.name());
+            ObjectNode schema = body(route.request(), Place.REQUEST, command.name());
             if (route.request().isEmpty() && !schema.has("$ref")) {
                 return;
             }
@@ -164,7 +168,7 @@ final class OpenApiOperationWriter {
         examples.stream()
                 .filter(example -> example.status() < 400)
                 .forEach(example -> addExample(content, example.request().media(), example.request(), example));
-        if (route.body() != HttpRoute.Body.JSON) {
+        if (route.body() != Route.Body.JSON) {
             content.putObject(BYTES).putObject("schema").put("type", "string").put("format", "binary");
         }
         operation.putObject("requestBody").put("required", required).set("content", content);
@@ -228,7 +232,7 @@ final class OpenApiOperationWriter {
         for (String media : route.media()) {
             ObjectNode content = response.withObjectProperty("content").putObject(media);
             if (media.endsWith("json")) {
-                content.set("schema", fields.body(route.response(), Place.RESPONSE, command.name()));
+                content.set("schema", body(route.response(), Place.RESPONSE, command.name()));
             } else if (media.startsWith("text/")) {
                 content.putObject("schema").put("type", "string");
             }
@@ -238,14 +242,14 @@ final class OpenApiOperationWriter {
 
     private ObjectNode error(String status) {
         ObjectNode response = operation.objectNode();
-        JsonNode meaning = fields.field(new FieldSchema.Field(status, "any", true), Place.RESPONSE, "status");
+        JsonNode meaning = fields.glossary.field(new Field(status, JsonType.ANY, "", true), Place.RESPONSE, "status");
         ObjectNode content = response.put(
                         "description", meaning.path("description").asText())
                 .putObject("content");
         if (route.dialect() == ApiDialect.REST) {
-            content.putObject(PROBLEM).set("schema", OpenApiSchemaBuilder.reference("Problem"));
+            content.putObject(PROBLEM).set("schema", OpenApiGlossary.reference("Problem"));
         } else {
-            content.putObject(OpenApiExample.JSON).set("schema", OpenApiSchemaBuilder.reference("ShortError"));
+            content.putObject(OpenApiExample.JSON).set("schema", OpenApiGlossary.reference("ShortError"));
         }
         if (isForShippers()) {
             // Each protocol of shippers has its own form of errors.
@@ -264,5 +268,10 @@ final class OpenApiOperationWriter {
         String name = (isForShippers() ? "ShipperError" : form) + "_" + status;
         components.withObjectProperty("responses").set(name, error);
         return operation.objectNode().put("$ref", "#/components/responses/" + name);
+    }
+
+    /** LEGACY */
+    private ObjectNode body(FieldSchema schema, Place place, String scope) {
+        return schema.value() != null || (!schema.isEmpty() && !schema.fields().getFirst().description().isEmpty()) ? fields.body(schema, place == Place.REQUEST) : fields.glossary.body(schema, place, scope);
     }
 }

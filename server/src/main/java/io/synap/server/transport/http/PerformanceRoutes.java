@@ -1,5 +1,7 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.core.command.AccessControl;
+import io.synap.protocol.command.Route;
 import io.synap.analysis.export.PerformanceHtmlReport;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.PerformanceCommandCatalogue;
@@ -31,7 +33,7 @@ final class PerformanceRoutes {
                         .answers(PerformanceCommandCatalogue.OVERVIEW + " baselines:array metrics:array")
                         .answersAs("application/json", "text/html"),
                 HttpRoute.get(BASELINES).command("performance.list_baselines"),
-                HttpRoute.put(BASELINES).taking(HttpRoute.Body.JSON).command("performance.set_baseline"),
+                HttpRoute.put(BASELINES).taking(Route.Body.JSON).command("performance.set_baseline"),
                 HttpRoute.post(BASELINES + "/capture").command("performance.capture_baselines"),
                 HttpRoute.delete(BASELINES).command("performance.reset_baselines"),
                 HttpRoute.get(METRICS).command("performance.list_metrics"),
@@ -65,7 +67,7 @@ final class PerformanceRoutes {
     }
 
     private void health(HttpServerExchange exchange) {
-        boolean mayRead = CommandCatalogue.get("server.metrics").admits(exchange.identity());
+        boolean mayRead = AccessControl.admits(CommandCatalogue.get("server.metrics"), exchange.identity());
         exchange.await(
                 monitor.health(),
                 all -> exchange.out().any(mayRead ? all : Map.of("status", Objects.requireNonNull(all.get("status")))));

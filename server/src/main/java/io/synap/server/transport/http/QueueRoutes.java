@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.server.data.queue.QueueHandlerRegistry;
 import io.synap.server.data.queue.QueueMessageField;
@@ -49,7 +50,7 @@ final class QueueRoutes {
                         .query("limit?:integer cursor?:string")
                         .answers("data:array metadata:object"),
                 HttpRoute.put(QUEUE)
-                        .taking(HttpRoute.Body.JSON)
+                        .taking(Route.Body.JSON)
                         .to(queues.queues()::configure)
                         .command("queue.create", "Create a queue, or change some of its settings.")
                         .reads(SETTINGS)

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.IncrementalReply;
@@ -32,7 +33,7 @@ final class RestCommandCall extends HttpCommandCall {
 
     @Override
     public RequestParameters arguments() {
-        return exchange.takes(HttpRoute.Body.NONE) ? exchange.query() : payload();
+        return exchange.takes(Route.Body.NONE) ? exchange.query() : payload();
     }
 
     @Override

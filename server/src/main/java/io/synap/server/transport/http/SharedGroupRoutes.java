@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import java.util.List;
 
 /**
@@ -17,7 +18,7 @@ final class SharedGroupRoutes {
     static List<HttpRoute> all() {
         return List.of(
                 HttpRoute.get(GROUPS).command("stream.groups"),
-                HttpRoute.put(GROUP).taking(HttpRoute.Body.JSON).command("stream.group_create"),
+                HttpRoute.put(GROUP).taking(Route.Body.JSON).command("stream.group_create"),
                 HttpRoute.get(GROUP).command("stream.group"),
                 HttpRoute.delete(GROUP).removing().command("stream.group_delete"),
                 HttpRoute.post(GROUP + "/receive").command("stream.receive"),

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
@@ -19,7 +20,7 @@ final class StreamRoutes {
         List<HttpRoute> routes = new ArrayList<>(List.of(
                 HttpRoute.get("/api/v1/streams").command("stream.rooms"),
                 HttpRoute.put(ROOM)
-                        .taking(HttpRoute.Body.JSON)
+                        .taking(Route.Body.JSON)
                         .command("stream.get_or_create")
                         .describedAsCommand()
                         .answers(CommandCatalogue.get("stream.info").answers())

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.admin.ServerAdmin;
@@ -44,7 +45,7 @@ final class SystemRoutes {
                 .command("server.health", "The same as /health/ready, at the path where clients of Loki ask.")
                 .answers("status:string reason?:string"));
         all.add(HttpRoute.put(PREFIX + "/config/{name}")
-                .taking(HttpRoute.Body.JSON)
+                .taking(Route.Body.JSON)
                 .command("config.set"));
         all.add(ProfileRoute.route());
         all.add(HttpRoute.get(PREFIX + "/slowlog").command("slowlog.list"));

@@ -1,5 +1,6 @@
 package io.synap.server.transport.mcp;
 
+import io.synap.server.core.command.AccessControl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -110,7 +111,7 @@ public final class McpRoutes implements SubscriptionTransport {
         CommandSpec command = tool.command();
         return (settings.logsEnabled() || command.family() != CommandFamily.LOGS)
                 && (loop.node().role() != ReplicationRole.REPLICA || !command.writes())
-                && command.admits(exchange.identity());
+                && AccessControl.admits(command, exchange.identity());
     }
 
     private ObjectNode answer(JsonRpcRequest request, Predicate<McpTool> usable) {

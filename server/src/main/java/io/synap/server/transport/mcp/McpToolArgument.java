@@ -1,5 +1,6 @@
 package io.synap.server.transport.mcp;
 
+import io.synap.protocol.command.Field;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -39,8 +40,8 @@ record McpToolArgument(String name, String type, boolean required, String descri
     private static final Set<String> POSITIVE = Set.of("limit", "ttl", "lease_ms", "lag_ms");
 
     static McpToolArgument of(String field, String description, String... choices) {
-        FieldSchema.Field parsed = FieldSchema.of(field).fields().getFirst();
-        return new McpToolArgument(parsed.name(), parsed.type(), parsed.required(), description, List.of(choices));
+        Field parsed = FieldSchema.of(field).fields().getFirst();
+        return new McpToolArgument(parsed.name(), parsed.type().kind(), parsed.required(), description, List.of(choices));
     }
 
     /** Several providers of models refuse a schema without exactly one type, or an array without {@code items}. */

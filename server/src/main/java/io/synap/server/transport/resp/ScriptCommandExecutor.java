@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp;
 
+import io.synap.server.core.command.AccessControl;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.command.CommandFlag;
@@ -137,7 +138,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         List<Integer> named = command.publishes() && arguments.count() > 1
                 ? List.of(1)
                 : RespIntrospectionCommands.keys(command.spec().keys(), arguments, 0);
-        boolean isAllowed = command.spec().admits(identity)
+        boolean isAllowed = AccessControl.admits(command.spec(), identity)
                 && named.stream().allMatch(key -> names.contains(arguments.address(key), arguments.length(key)));
         return line(isAllowed ? ":1" : ":0");
     }

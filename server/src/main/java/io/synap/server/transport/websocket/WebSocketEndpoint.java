@@ -81,7 +81,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         }
         for (SubscriptionRoute path : paths) {
             if (path.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query = FieldSchema.of((path.query() + " credit?:integer").strip());
+                FieldSchema query = path.query().and(FieldSchema.of("credit?:integer"));
                 add(
                         routes,
                         HttpRoute.get(path.template(), exchange -> upgrade(exchange, path, query, false))

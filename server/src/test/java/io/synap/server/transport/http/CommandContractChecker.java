@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Field;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
@@ -27,9 +28,9 @@ final class CommandContractChecker {
             }
         });
         if (result.isObject() && !command.answers().isEmpty()) {
-            for (FieldSchema.Field field : command.answers().fields()) {
+            for (Field field : command.answers().fields()) {
                 JsonNode value = result.get(field.name());
-                if (value == null ? field.required() : !isOf(value, field.type())) {
+                if (value == null ? field.required() : !isOf(value, field.type().kind())) {
                     wrong.add(command + " answers " + field.name() + ": " + value);
                 }
             }

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.StorageEngine;
@@ -182,7 +183,7 @@ final class HttpNodeRoleTest {
             String line = route.method() + " " + route.template().replaceAll("\\{\\w+}", "999");
             // Without this wrong argument, a profile would be recorded for a long time.
             line += route.template().endsWith("/profile") ? "?duration_ms=0" : "";
-            HttpResponse<byte[]> response = route.body() == HttpRoute.Body.NONE
+            HttpResponse<byte[]> response = route.body() == Route.Body.NONE
                     ? cluster.server.send(line, "")
                     : call(cluster.server, line, arguments(route.command()));
             CommandSpec spec = CommandCatalogue.get(route.command());

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
@@ -69,7 +70,7 @@ class LogPermissionTest {
 
     private static String ask(String key, HttpRoute route, String project) {
         String path = route.template().replace("{project}", project).replaceAll("\\{\\w+}", "x");
-        return ask(key, route.method() + " " + path, route.body() == HttpRoute.Body.NONE ? "" : "{}");
+        return ask(key, route.method() + " " + path, route.body() == Route.Body.NONE ? "" : "{}");
     }
 
     private static List<HttpRoute> routesOfProjects() {
@@ -116,7 +117,7 @@ class LogPermissionTest {
     @Test
     void aShipperCannotNameAnotherProject() {
         List<HttpRoute> shippers = ROUTES.stream()
-                .filter(route -> route.body() == HttpRoute.Body.BYTES
+                .filter(route -> route.body() == Route.Body.BYTES
                         && !route.template().contains("{"))
                 .toList();
         assertThat(shippers).hasSizeGreaterThan(3);

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -156,7 +157,7 @@ class PermissionMatrixTest {
         String signed = lab.key(List.of(PermissionGrant.of("admin:mine*", List.of("*"))), 0);
         assertThat(code(signed, CommandSamples.Call.of("user.list {}"))).isEqualTo("NO_PERMISSION");
         assertThat(CommandCatalogue.ALL)
-                .filteredOn(spec -> spec.admits(lab.accounts.bearer(signed, "127.0.0.1")))
+                .filteredOn(spec -> AccessControl.admits(spec, lab.accounts.bearer(signed, "127.0.0.1")))
                 .allMatch(spec -> spec.isForEveryone() || spec.has(CommandFlag.NO_AUTH));
     }
 
@@ -351,9 +352,9 @@ class PermissionMatrixTest {
     }
 
     private static int status(String line, HttpRoute route, String key) {
-        String body = route.body() == HttpRoute.Body.NONE ? "" : "{}";
+        String body = route.body() == Route.Body.NONE ? "" : "{}";
         List<String> headers = new ArrayList<>();
-        if (route.body() != HttpRoute.Body.NONE) {
+        if (route.body() != Route.Body.NONE) {
             headers.addAll(List.of("content-type", "application/json"));
         }
         if (!key.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
@@ -42,7 +43,7 @@ class RoutePermissionTest {
         for (HttpRoute route : routes) {
             String line = route.method() + " " + concrete(route.template());
             HttpResponse<byte[]> response =
-                    route.body() == HttpRoute.Body.NONE ? server.send(line, "") : json(line, "{}");
+                    route.body() == Route.Body.NONE ? server.send(line, "") : json(line, "{}");
             if (!isRefusal(response) && !WAYS.contains(route.command())) {
                 passed.add(line + " -> " + response.statusCode() + " " + HttpServerFixture.text(response));
             }

@@ -1,5 +1,6 @@
 package io.synap.server.data.collection.json;
 
+import io.synap.protocol.command.Field;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.memory.RawMemory;
@@ -93,10 +94,10 @@ final class CollectionStatsScan implements IncrementalReply {
     /** The first two fields of the catalogue are the numbers of keys and of items. */
     private void end(ResultEncoder out) {
         Map<String, Long> operations = counts.of(spec.name().replace("stats", ""));
-        List<FieldSchema.Field> fields = spec.answers().fields();
+        List<Field> fields = spec.answers().fields();
         out.beginObject().name(fields.get(0).name()).number(keys);
         out.name(fields.get(1).name()).number(items);
-        for (FieldSchema.Field field : fields.subList(2, fields.size())) {
+        for (Field field : fields.subList(2, fields.size())) {
             out.name(field.name());
             switch (field.name()) {
                 case "avg_members_per_key" -> out.fraction(keys == 0 ? 0 : (double) items / keys);

@@ -201,7 +201,7 @@ public final class RespBridgeHandlers {
                     ErrorCode.NOT_SUPPORTED,
                     "'" + outer.name() + "' executes commands on data, not " + spec.redisName());
         }
-        if (CollectionCommandCatalogue.mayWrite(spec) && !outer.writes()) {
+        if (spec.mayWrite() && !outer.writes()) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, spec.redisName() + " can write; use redis.call");
         }
         return spec;

@@ -36,7 +36,7 @@ public final class JsonEventAppender {
         store.commands().beginAppend(store.room, false);
         for (JsonNode event : events) {
             JsonObjectReader fields = JsonObjectReader.of(event);
-            EventJsonParser.KNOWN.check(fields);
+            fields.only(EventJsonParser.KNOWN);
             input.add(fields, false, traceparent);
         }
         return append(events.size());

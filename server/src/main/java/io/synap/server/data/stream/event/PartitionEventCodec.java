@@ -53,7 +53,7 @@ public final class PartitionEventCodec {
         store.room.set(room);
         store.commands().beginAppend(store.room, false);
         for (JsonObjectReader event : events) {
-            input.add(published ? event : KNOWN.check(event), published, traceparent);
+            input.add(published ? event : event.only(KNOWN), published, traceparent);
         }
         return store.commands().endAppend();
     }
