@@ -1,6 +1,5 @@
 package io.synap.protocol.command;
 
-
 /** The family of a command. */
 public enum CommandFamily {
     /** Values under keys. */

@@ -1,14 +1,12 @@
 package io.synap.protocol.command;
 
-import java.util.stream.Stream;
-import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.NativeRange;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,8 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandSpec {
     /** An argument that holds the name of a resource. */
-public record Name(ResourceKind resource, Field field) {
-public String argument() { return field.name(); } }
+    public record Name(ResourceKind resource, Field field) {
+        public String argument() {
+            return field.name();
+        }
+    }
 
     private final String name;
     private final CommandFamily family;
@@ -35,8 +36,8 @@ public String argument() { return field.name(); } }
     private FieldSchema takes = FieldSchema.NONE;
     private FieldSchema answers = FieldSchema.NONE;
     private FieldSchema pathVariables = FieldSchema.NONE;
-private List<Route> routes = List.of();
-private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
+    private List<Route> routes = List.of();
+    private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     private RetrySafety retry;
     private String label;
     private List<Permission> needs;
@@ -73,7 +74,9 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
         copy.names = names;
         copy.takes = takes;
         copy.answers = answers;
-        copy.pathVariables = pathVariables; copy.routes = routes; copy.traits = traits;
+        copy.pathVariables = pathVariables;
+        copy.routes = routes;
+        copy.traits = traits;
         copy.retry = retry;
         copy.label = label;
         copy.needs = needs;
@@ -127,15 +130,17 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
         return copy(spec -> spec.named = false);
     }
 
-
-
     /** Clients can call it by name too. */
     public CommandSpec named() {
         return copy(spec -> spec.named = true);
     }
 
     /** LEGACY */
-    public CommandSpec of(ResourceKind resource, String... arguments) { return of(resource, Stream.of(arguments).map(each -> Field.string(each, "")).toArray(Field[]::new)); }
+    public CommandSpec of(ResourceKind resource, String... arguments) {
+        return of(
+                resource,
+                Stream.of(arguments).map(each -> Field.string(each, "")).toArray(Field[]::new));
+    }
 
     public CommandSpec with(CommandTrait first, CommandTrait... more) {
         Set<CommandTrait> all = EnumSet.of(first, more);
@@ -144,10 +149,14 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     }
 
     /** Its arguments beside the names. */
-    public CommandSpec takes(FieldSource... fields) { return copy(spec -> spec.takes = FieldSchema.of(fields)); }
+    public CommandSpec takes(FieldSource... fields) {
+        return copy(spec -> spec.takes = FieldSchema.of(fields));
+    }
 
     /** The members of its result. */
-    public CommandSpec answers(FieldSource... fields) { return copy(spec -> spec.answers = FieldSchema.of(fields)); }
+    public CommandSpec answers(FieldSource... fields) {
+        return copy(spec -> spec.answers = FieldSchema.of(fields));
+    }
 
     /** Adds an HTTP route. */
     public CommandSpec at(Route route) {
@@ -157,7 +166,9 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     }
 
     /** The variables of its paths that are none of its arguments. */
-    public CommandSpec pathVariables(Field... variables) { return copy(spec -> spec.pathVariables = FieldSchema.of(variables)); }
+    public CommandSpec pathVariables(Field... variables) {
+        return copy(spec -> spec.pathVariables = FieldSchema.of(variables));
+    }
 
     /** These arguments hold names, on which the client needs the permissions. */
     public CommandSpec of(ResourceKind resource, Field... arguments) {
@@ -173,13 +184,10 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
         return takes(FieldSchema.of(fields));
     }
 
-
-
     /** The fields of its JSON result, if that is an object. */
     public CommandSpec answers(String fields) {
         return answers(FieldSchema.of(fields));
     }
-
 
     public CommandSpec retried(RetrySafety when) {
         return copy(spec -> spec.retry = when);
@@ -189,7 +197,6 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     public CommandSpec needs(Permission first, Permission... more) {
         return copy(spec -> spec.needs = List.copyOf(EnumSet.of(first, more)));
     }
-
 
     /** A client can execute it before it is authenticated. */
     public CommandSpec withoutLogin() {
@@ -240,19 +247,15 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     }
 
     /** The permissions that a client needs on each name in the arguments. */
-    public List<Permission> needs() { return needs; }
-
-
+    public List<Permission> needs() {
+        return needs;
+    }
 
     /** Whether every authenticated client may execute it. */
     public boolean isForEveryone() {
         return family == CommandFamily.CONNECTION
                 || (family == CommandFamily.SERVER && permission == Permission.READ && !has(CommandTrait.ON_ALL_NAMES));
     }
-
-
-
-
 
     /** How it counts in the client's quota. Commands that search or change everything, or operate the server, are expensive. */
     public RateLimitClass requestClass() {
@@ -315,22 +318,36 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
         return flags.contains(flag);
     }
 
-    public boolean has(CommandTrait trait) { return traits.contains(trait); }
+    public boolean has(CommandTrait trait) {
+        return traits.contains(trait);
+    }
 
     /** Whether it can change something. Redis does not mark scripts as writes. */
-    public boolean mayWrite() { return writes() || (family == CommandFamily.SCRIPT && !has(CommandFlag.READONLY)); }
-    public List<Route> routes() { return routes; }
+    public boolean mayWrite() {
+        return writes() || (family == CommandFamily.SCRIPT && !has(CommandFlag.READONLY));
+    }
+
+    public List<Route> routes() {
+        return routes;
+    }
 
     /** All arguments but those that stand in a path, where {@code {partition}} is the argument {@code partition_id} too. */
     public FieldSchema arguments(String path) {
-        FieldSchema all = names.isEmpty() ? takes : FieldSchema.of(names.stream().map(Name::field).toArray(Field[]::new)).and(takes);
+        FieldSchema all = names.isEmpty()
+                ? takes
+                : FieldSchema.of(names.stream().map(Name::field).toArray(Field[]::new))
+                        .and(takes);
         return all.without(field -> isIn(path, field));
     }
 
     /** The field that describes a variable of its paths; null if there is none. */
     public @Nullable Field pathVariable(String variable) {
-        return pathVariables.and(arguments("")).fields().stream().filter(field -> isIn("{" + variable + "}", field)).findFirst().orElse(null);
+        return pathVariables.and(arguments("")).fields().stream()
+                .filter(field -> isIn("{" + variable + "}", field))
+                .findFirst()
+                .orElse(null);
     }
+
     private static boolean isIn(String path, Field field) {
         String variable = "{" + field.name() + "}";
         return path.contains(variable) || path.contains(variable.replace("_id}", "}"));
@@ -345,7 +362,6 @@ private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     public FieldSchema takes() {
         return takes;
     }
-
 
     /** The fields of its JSON result; none when that is no object. */
     public FieldSchema answers() {

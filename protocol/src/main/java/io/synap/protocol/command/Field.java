@@ -4,40 +4,90 @@ import java.util.List;
 
 /** An argument of a command, or a member of its result. Immutable. It is required unless declared {@link #optional}. */
 public record Field(String name, JsonType type, String description, boolean required) implements FieldSource {
-    public static Field field(String name, JsonType type, String description) { return new Field(name, type, description, true); }
+    public static Field field(String name, JsonType type, String description) {
+        return new Field(name, type, description, true);
+    }
 
-    public static Field string(String name, String description) { return field(name, JsonType.STRING, description); }
+    public static Field string(String name, String description) {
+        return field(name, JsonType.STRING, description);
+    }
 
-    public static Field integer(String name, String description) { return field(name, JsonType.INTEGER, description); }
+    public static Field integer(String name, String description) {
+        return field(name, JsonType.INTEGER, description);
+    }
 
-    public static Field number(String name, String description) { return field(name, JsonType.NUMBER, description); }
+    public static Field number(String name, String description) {
+        return field(name, JsonType.NUMBER, description);
+    }
 
-    public static Field flag(String name, String description) { return field(name, JsonType.BOOLEAN, description); }
+    public static Field flag(String name, String description) {
+        return field(name, JsonType.BOOLEAN, description);
+    }
 
-    public static Field any(String name, String description) { return field(name, JsonType.ANY, description); }
+    public static Field any(String name, String description) {
+        return field(name, JsonType.ANY, description);
+    }
 
-    public static Field array(String name, JsonType items, String description) { return field(name, JsonType.arrayOf(items), description); }
-    public static Field map(String name, JsonType values, String description) { return field(name, JsonType.mapOf(values), description); }
+    public static Field array(String name, JsonType items, String description) {
+        return field(name, JsonType.arrayOf(items), description);
+    }
+
+    public static Field map(String name, JsonType values, String description) {
+        return field(name, JsonType.mapOf(values), description);
+    }
 
     /** The limits of an integer, or of a string's length. The contract test proves that the server enforces them. */
-    public Field range(long min, long max) { return as(new JsonType.Range(type.kind(), min, max)); }
-    public Field atLeast(long min) { return range(min, Long.MAX_VALUE); }
-    public Field oneOf(String... values) { return as(JsonType.choice(values)); }
-    public Field orNull() { return as(JsonType.anyOf(type, JsonType.NULL)); }
+    public Field range(long min, long max) {
+        return as(new JsonType.Range(type.kind(), min, max));
+    }
+
+    public Field atLeast(long min) {
+        return range(min, Long.MAX_VALUE);
+    }
+
+    public Field oneOf(String... values) {
+        return as(JsonType.choice(values));
+    }
+
+    public Field orNull() {
+        return as(JsonType.anyOf(type, JsonType.NULL));
+    }
 
     /** The same with another type. */
-    public Field as(JsonType other) { return new Field(name, other, description, required); }
+    public Field as(JsonType other) {
+        return new Field(name, other, description, required);
+    }
 
     /** The same under another name. */
-    public Field named(String other) { return new Field(other, type, description, required); }
+    public Field named(String other) {
+        return new Field(other, type, description, required);
+    }
 
     /** The same with another description. */
-    public Field about(String other) { return new Field(name, type, other, required); }
-    public Field optional() { return new Field(name, type, description, false); }
-    public long min() { return type instanceof JsonType.Range range ? range.min() : Long.MIN_VALUE; }
-    public long max() { return type instanceof JsonType.Range range ? range.max() : Long.MAX_VALUE; }
-    @Override public List<Field> fields() { return List.of(this); }
+    public Field about(String other) {
+        return new Field(name, type, other, required);
+    }
+
+    public Field optional() {
+        return new Field(name, type, description, false);
+    }
+
+    public long min() {
+        return type instanceof JsonType.Range range ? range.min() : Long.MIN_VALUE;
+    }
+
+    public long max() {
+        return type instanceof JsonType.Range range ? range.max() : Long.MAX_VALUE;
+    }
+
+    @Override
+    public List<Field> fields() {
+        return List.of(this);
+    }
 
     /** Its name, for error messages. */
-    @Override public String toString() { return name; }
+    @Override
+    public String toString() {
+        return name;
+    }
 }

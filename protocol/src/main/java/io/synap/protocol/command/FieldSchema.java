@@ -1,15 +1,15 @@
 package io.synap.protocol.command;
 
-import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.function.Predicate;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.stream.Stream;
-import java.util.LinkedHashMap;
-import java.util.Collections;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The fields of a JSON object or a query string, for validation and documentation. Immutable. */
 public final class FieldSchema implements FieldSource, JsonType {
@@ -19,7 +19,11 @@ public final class FieldSchema implements FieldSource, JsonType {
     public static final String FILTERS = " *__*";
 
     /** The undeclared names that a schema accepts. Each constant includes those before it. */
-    private enum Undeclared { NONE, FILTERS, ALL }
+    private enum Undeclared {
+        NONE,
+        FILTERS,
+        ALL
+    }
 
     private final List<Field> fields;
     private final Set<String> names;
@@ -29,7 +33,9 @@ public final class FieldSchema implements FieldSource, JsonType {
 
     private FieldSchema(List<Field> declared, Undeclared undeclared, String typeName, @Nullable Field value) {
         Map<String, Field> byName = new LinkedHashMap<>();
-        for (Field field : declared) { byName.putIfAbsent(field.name(), field); }
+        for (Field field : declared) {
+            byName.putIfAbsent(field.name(), field);
+        }
         this.fields = List.copyOf(byName.values());
         this.names = Collections.unmodifiableSet(new LinkedHashSet<>(byName.keySet()));
         this.undeclared = undeclared;
@@ -44,9 +50,16 @@ public final class FieldSchema implements FieldSource, JsonType {
 
     /** LEGACY: fields as "name:type" or "name?:type". */
     public static FieldSchema of(String text) {
-        if (text.contains(FILTERS)) { return of(text.replace(FILTERS, "")).withFilters(); }
-        return text.isEmpty() ? NONE : of(Stream.of(text.split(" ", -1)).map(each -> each.split(":", 2))
-            .map(each -> new Field(each[0].replace("?", ""), new JsonType.Scalar(each[1]), "", !each[0].endsWith("?"))).toArray(Field[]::new));
+        if (text.contains(FILTERS)) {
+            return of(text.replace(FILTERS, "")).withFilters();
+        }
+        return text.isEmpty()
+                ? NONE
+                : of(Stream.of(text.split(" ", -1))
+                        .map(each -> each.split(":", 2))
+                        .map(each -> new Field(
+                                each[0].replace("?", ""), new JsonType.Scalar(each[1]), "", !each[0].endsWith("?")))
+                        .toArray(Field[]::new));
     }
 
     /** An object type with a name in the OpenAPI document. */
@@ -55,7 +68,9 @@ public final class FieldSchema implements FieldSource, JsonType {
         Undeclared undeclared = Undeclared.NONE;
         for (FieldSource part : parts) {
             all.addAll(part.fields());
-            if (part instanceof FieldSchema schema && schema.undeclared.compareTo(undeclared) > 0) { undeclared = schema.undeclared; }
+            if (part instanceof FieldSchema schema && schema.undeclared.compareTo(undeclared) > 0) {
+                undeclared = schema.undeclared;
+            }
         }
         return new FieldSchema(all, undeclared, typeName, null);
     }
@@ -69,8 +84,14 @@ public final class FieldSchema implements FieldSource, JsonType {
     }
 
     /** A body that is one value, without declared fields. */
-    public static FieldSchema ofValue(JsonType type, String description) { return new FieldSchema(List.of(), Undeclared.NONE, "", Field.field("", type, description)); }
-    public FieldSchema and(FieldSource... more) { return of(this, of(more)); }
+    public static FieldSchema ofValue(JsonType type, String description) {
+        return new FieldSchema(List.of(), Undeclared.NONE, "", Field.field("", type, description));
+    }
+
+    public FieldSchema and(FieldSource... more) {
+        return of(this, of(more));
+    }
+
     public FieldSchema without(Predicate<Field> removed) {
         List<Field> kept = new ArrayList<>(fields);
         kept.removeIf(removed);
@@ -78,27 +99,50 @@ public final class FieldSchema implements FieldSource, JsonType {
     }
 
     /** It also accepts {@code field__operator} and {@code attributes.NAME}. Its fields of any type are the filters. */
-    public FieldSchema withFilters() { return new FieldSchema(fields, Undeclared.FILTERS, typeName, value); }
+    public FieldSchema withFilters() {
+        return new FieldSchema(fields, Undeclared.FILTERS, typeName, value);
+    }
 
     /** It also accepts every other name. */
-    public FieldSchema withOthers() { return new FieldSchema(fields, Undeclared.ALL, typeName, value); }
-    public boolean isEmpty() { return fields.isEmpty(); }
+    public FieldSchema withOthers() {
+        return new FieldSchema(fields, Undeclared.ALL, typeName, value);
+    }
+
+    public boolean isEmpty() {
+        return fields.isEmpty();
+    }
 
     /** Whether it accepts a field of this name. */
     public boolean knows(String name) {
-        return names.contains(name) || switch (undeclared) {
-            case NONE -> false;
-            case FILTERS -> name.contains("__") || name.startsWith("attributes.");
-            case ALL -> true;
-        };
+        return names.contains(name)
+                || switch (undeclared) {
+                    case NONE -> false;
+                    case FILTERS -> name.contains("__") || name.startsWith("attributes.");
+                    case ALL -> true;
+                };
     }
-    @Override public List<Field> fields() { return fields; }
-    public Set<String> names() { return names; }
+
+    @Override
+    public List<Field> fields() {
+        return fields;
+    }
+
+    public Set<String> names() {
+        return names;
+    }
 
     /** Empty unless it is a {@link #type}. */
-    public String typeName() { return typeName; }
+    public String typeName() {
+        return typeName;
+    }
 
     /** Null unless it is {@link #ofValue}. */
-    public @Nullable Field value() { return value; }
-    @Override public String kind() { return "object"; }
+    public @Nullable Field value() {
+        return value;
+    }
+
+    @Override
+    public String kind() {
+        return "object";
+    }
 }

@@ -2,8 +2,8 @@ package io.synap.protocol.command;
 
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP method and path at which a command is served. Immutable. It inherits the summary, the arguments and the result of its
@@ -45,108 +45,188 @@ public final class Route {
     private boolean changing;
     private boolean isPublic;
 
-    private Route(String method, String template, Body body) { this.method = method; this.template = template; this.body = body; }
+    private Route(String method, String template, Body body) {
+        this.method = method;
+        this.template = template;
+        this.body = body;
+    }
+
     private Route with(Consumer<Route> change) {
         Route copy = new Route(method, template, body);
-copy.dialect = dialect;
-copy.summary = summary;
-copy.query = query;
-copy.request = request;
-copy.response = response;
-copy.media = media;
-copy.status = status;
-copy.hasAlias = hasAlias;
-copy.conditional = conditional;
-copy.changing = changing;
-copy.isPublic = isPublic;
-change.accept(copy);
+        copy.dialect = dialect;
+        copy.summary = summary;
+        copy.query = query;
+        copy.request = request;
+        copy.response = response;
+        copy.media = media;
+        copy.status = status;
+        copy.hasAlias = hasAlias;
+        copy.conditional = conditional;
+        copy.changing = changing;
+        copy.isPublic = isPublic;
+        change.accept(copy);
         return copy;
     }
 
-    public static Route get(String template) { return new Route("GET", template, Body.NONE); }
+    public static Route get(String template) {
+        return new Route("GET", template, Body.NONE);
+    }
 
-    public static Route delete(String template) { return new Route("DELETE", template, Body.NONE); }
+    public static Route delete(String template) {
+        return new Route("DELETE", template, Body.NONE);
+    }
 
-    public static Route post(String template) { return new Route("POST", template, Body.JSON); }
+    public static Route post(String template) {
+        return new Route("POST", template, Body.JSON);
+    }
 
-    public static Route put(String template) { return new Route("PUT", template, Body.JSON); }
+    public static Route put(String template) {
+        return new Route("PUT", template, Body.JSON);
+    }
 
-    public static Route patch(String template) { return new Route("PATCH", template, Body.JSON); }
+    public static Route patch(String template) {
+        return new Route("PATCH", template, Body.JSON);
+    }
 
-    public Route about(String sentence) { return with(route -> route.summary = sentence); }
-    public Route at(String otherTemplate) { return with(route -> route.template = otherTemplate); }
-    public Route body(Body kind) { return with(route -> route.body = kind); }
-    public Route inDialect(ApiDialect other) { return with(route -> route.dialect = other); }
+    public Route about(String sentence) {
+        return with(route -> route.summary = sentence);
+    }
+
+    public Route at(String otherTemplate) {
+        return with(route -> route.template = otherTemplate);
+    }
+
+    public Route body(Body kind) {
+        return with(route -> route.body = kind);
+    }
+
+    public Route inDialect(ApiDialect other) {
+        return with(route -> route.dialect = other);
+    }
 
     /** It is also served below {@link #PREFIX}, unless a REST route has that path. */
-    public Route withPrefixAlias() { return with(route -> route.hasAlias = true); }
+    public Route withPrefixAlias() {
+        return with(route -> route.hasAlias = true);
+    }
 
     /** It belongs to the hivellm/synap-compatible API. */
-    public Route compatible() { return inDialect(ApiDialect.SHORT).withPrefixAlias(); }
+    public Route compatible() {
+        return inDialect(ApiDialect.SHORT).withPrefixAlias();
+    }
 
     /** The parameters of the query. */
-    public Route query(FieldSource... fields) { return with(route -> route.query = FieldSchema.of(fields)); }
+    public Route query(FieldSource... fields) {
+        return with(route -> route.query = FieldSchema.of(fields));
+    }
 
     /** The fields of the JSON body. */
-    public Route reads(FieldSource... fields) { return with(route -> route.request = FieldSchema.of(fields)); }
+    public Route reads(FieldSource... fields) {
+        return with(route -> route.request = FieldSchema.of(fields));
+    }
 
     /** The fields of the JSON response. */
-    public Route answers(FieldSource... fields) { return with(route -> route.response = FieldSchema.of(fields)); }
+    public Route answers(FieldSource... fields) {
+        return with(route -> route.response = FieldSchema.of(fields));
+    }
 
     /** The media types of the response, if it is not always JSON. The first is the usual one. */
-    public Route answersAs(String... types) { return with(route -> route.media = List.of(types)); }
+    public Route answersAs(String... types) {
+        return with(route -> route.media = List.of(types));
+    }
 
     /** The status of a success, unless the handler sets another. With 204 the result is not sent. */
-    public Route status(int code) { return with(route -> route.status = code); }
+    public Route status(int code) {
+        return with(route -> route.status = code);
+    }
 
     /** It supports If-Match and If-None-Match. Other routes refuse writes with these headers. */
-    public Route withPreconditions() { return with(route -> route.conditional = true); }
+    public Route withPreconditions() {
+        return with(route -> route.conditional = true);
+    }
 
     /** It changes data although the method is GET. An image on a page cannot cause it, nor can a HEAD request. */
-    public Route changing() { return with(route -> route.changing = true); }
+    public Route changing() {
+        return with(route -> route.changing = true);
+    }
 
     /** Links and forms of every site may lead to it. Such links can have any further parameters. */
-    public Route forEverySite() { return with(route -> route.isPublic = true); }
+    public Route forEverySite() {
+        return with(route -> route.isPublic = true);
+    }
 
-    public String method() { return method; }
+    public String method() {
+        return method;
+    }
 
-    public String template() { return template; }
+    public String template() {
+        return template;
+    }
 
-    public Body body() { return body; }
+    public Body body() {
+        return body;
+    }
 
-    public ApiDialect dialect() { return dialect; }
+    public ApiDialect dialect() {
+        return dialect;
+    }
 
-    public List<String> media() { return media; }
+    public List<String> media() {
+        return media;
+    }
 
-    public int status() { return status; }
+    public int status() {
+        return status;
+    }
 
-    public boolean hasAlias() { return hasAlias; }
+    public boolean hasAlias() {
+        return hasAlias;
+    }
 
-    public boolean conditional() { return conditional; }
+    public boolean conditional() {
+        return conditional;
+    }
 
-    public boolean isPublic() { return isPublic; }
+    public boolean isPublic() {
+        return isPublic;
+    }
 
     /** Whether it changes data, with any method. */
-    public boolean changes() { return changing || !method.equals("GET"); }
+    public boolean changes() {
+        return changing || !method.equals("GET");
+    }
 
     /** The names of the path's variables, in their order. */
     public List<String> variables() {
-        return Stream.of(template.split("/", -1)).filter(segment -> segment.startsWith("{")).map(segment -> segment.substring(1, segment.length() - 1)).toList();
+        return Stream.of(template.split("/", -1))
+                .filter(segment -> segment.startsWith("{"))
+                .map(segment -> segment.substring(1, segment.length() - 1))
+                .toList();
     }
-    public String summaryOf(CommandSpec command) { return summary == null ? command.summary() : summary; }
+
+    public String summaryOf(CommandSpec command) {
+        return summary == null ? command.summary() : summary;
+    }
 
     /** Log shippers and links add parameters of their own, so such routes accept any. */
     public FieldSchema queryOf(CommandSpec command) {
         FieldSchema fields = query;
-        if (fields == null) { fields = body == Body.NONE || body.isOpaque() ? command.arguments(template) : FieldSchema.NONE; }
+        if (fields == null) {
+            fields = body == Body.NONE || body.isOpaque() ? command.arguments(template) : FieldSchema.NONE;
+        }
         return isPublic || body.isOpaque() ? fields.withOthers() : fields;
     }
+
     public FieldSchema requestOf(CommandSpec command) {
-        if (request != null) { return request; }
+        if (request != null) {
+            return request;
+        }
         return body == Body.JSON ? command.arguments(template) : FieldSchema.NONE;
     }
+
     public FieldSchema responseOf(CommandSpec command) {
-        if (response != null) { return response; }
+        if (response != null) {
+            return response;
+        }
         return status == 204 ? FieldSchema.NONE : command.answers();
     }
 }

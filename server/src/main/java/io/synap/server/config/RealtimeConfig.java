@@ -1,10 +1,10 @@
 package io.synap.server.config;
 
 import io.synap.analysis.source.AllowedHosts;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.Namespace;
 import io.synap.server.core.security.NamespaceResolver;
-import io.synap.protocol.command.Permission;
 import io.synap.server.core.security.PermissionGrant;
 import java.util.ArrayList;
 import java.util.List;

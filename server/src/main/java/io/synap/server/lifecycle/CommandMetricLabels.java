@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.core.command.CommandCatalogue;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.metrics.KvOperationLabel;
 import io.synap.server.core.metrics.ResourceMetricFamily;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.synap.server.lifecycle;
 
 import io.netty.channel.EventLoop;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.DataNode;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.data.notify.KeyspaceNotificationPublisher;
 import io.synap.server.data.pubsub.PubSubDispatcher;
 import io.synap.server.data.pubsub.PubSubService;

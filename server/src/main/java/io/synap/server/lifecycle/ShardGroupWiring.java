@@ -1,5 +1,7 @@
 package io.synap.server.lifecycle;
 
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.membership.ClusterSettings;
@@ -13,8 +15,6 @@ import io.synap.server.core.account.AccountSync;
 import io.synap.server.core.account.TokenSecretSync;
 import io.synap.server.core.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
-import io.synap.protocol.command.CommandFlag;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.dispatch.ScatterGatherListing;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.data.completion.CompletionPublisher;

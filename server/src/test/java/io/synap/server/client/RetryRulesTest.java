@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.SynapClient;
 import io.synap.client.transport.Command;
-import io.synap.server.core.command.CommandCatalogue;
 import io.synap.protocol.command.RetrySafety;
+import io.synap.server.core.command.CommandCatalogue;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.net.URI;

@@ -3,13 +3,13 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountFixture;
 import io.synap.server.core.account.AccountWriter;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandFlag;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.process.RespClient;
 import java.io.IOException;

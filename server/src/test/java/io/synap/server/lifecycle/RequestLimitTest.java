@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
-import io.synap.server.config.SynapConfig;
-import io.synap.server.core.command.CommandCatalogue;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RateLimitClass;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.process.RespClient;
 import java.io.Closeable;
 import java.io.EOFException;

@@ -1,12 +1,12 @@
 package io.synap.server.core.account;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.security.ClientIdentity;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.NativeByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.synap.server.core.account;
 
-import io.synap.server.core.account.AccountStore.Stored;
-import io.synap.server.core.security.EffectivePermissions;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.account.AccountStore.Stored;
+import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.PermissionGrant;
 import java.util.ArrayList;
 import java.util.Collections;

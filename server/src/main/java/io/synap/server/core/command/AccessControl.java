@@ -1,16 +1,16 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.CommandFlag;
-import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.MissingGrantException;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.core.security.EffectivePermissions;
+import io.synap.server.core.security.MissingGrantException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -118,20 +118,37 @@ public final class AccessControl {
 
     /** Whether the client could execute the command with some name. */
     public static boolean admits(CommandSpec command, ClientIdentity client) {
-        try { admit(command, client); return true; } catch (SynapException refused) { return false; }
+        try {
+            admit(command, client);
+            return true;
+        } catch (SynapException refused) {
+            return false;
+        }
     }
 
     /** @throws SynapException UNAUTHENTICATED, or NO_PERMISSION if the client could not execute the command with any name */
     private static void admit(CommandSpec command, ClientIdentity client) {
         EffectivePermissions rights = client.rights();
-        if (rights.isUnlimited() || command.has(CommandFlag.NO_AUTH)) { return; }
-        if (!client.isValid()) { throw client.refusal(); }
+        if (rights.isUnlimited() || command.has(CommandFlag.NO_AUTH)) {
+            return;
+        }
+        if (!client.isValid()) {
+            throw client.refusal();
+        }
         PermissionDomain domain = command.domain();
-        if (rights.deniesDangerous() && command.isDangerous()) { throw new MissingGrantException(domain, command.name()); }
-        if (command.isForEveryone()) { return; }
+        if (rights.deniesDangerous() && command.isDangerous()) {
+            throw new MissingGrantException(domain, command.name());
+        }
+        if (command.isForEveryone()) {
+            return;
+        }
         for (Permission each : command.needs()) {
-            if (command.has(CommandTrait.ON_ALL_NAMES) && !rights.allowAll(domain, each)) { throw EffectivePermissions.missing(domain, each, "*"); }
-            if (!rights.allowAny(domain, each)) { throw EffectivePermissions.missing(domain, each, ""); }
+            if (command.has(CommandTrait.ON_ALL_NAMES) && !rights.allowAll(domain, each)) {
+                throw EffectivePermissions.missing(domain, each, "*");
+            }
+            if (!rights.allowAny(domain, each)) {
+                throw EffectivePermissions.missing(domain, each, "");
+            }
         }
     }
 }

@@ -3,9 +3,9 @@ package io.synap.server.core.command;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RetrySafety;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -1,18 +1,18 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.table.FieldType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
-import io.synap.protocol.command.RateLimitClass;
-import io.synap.protocol.command.Permission;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -81,7 +81,6 @@ public final class CollectionCommandCatalogue {
                 .answers(answers(row.results()))
                 .retried(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY);
     }
-
 
     private static CommandSpec ofAllScripts(String verb, String summary) {
         return CommandSpec.other(CommandFamily.SCRIPT, Permission.WRITE, "script." + verb, summary)

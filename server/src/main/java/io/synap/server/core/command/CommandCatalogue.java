@@ -1,7 +1,7 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -15,24 +15,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandCatalogue {
     public static final List<CommandSpec> ALL = CollectionCommandCatalogue.after(Stream.of(
-                    KeyCommandCatalogue.ALL,
-                    HashCommandCatalogue.ALL,
-                    SetCommandCatalogue.ALL,
-                    SortedSetCommandCatalogue.ALL,
-                    GeoCommandCatalogue.ALL,
-                    ListCommandCatalogue.ALL,
-                    BitmapCommandCatalogue.ALL,
-                    ScriptCommandCatalogue.ALL,
-                    StreamCommandCatalogue.ALL,
-                    TopicCommandCatalogue.ALL,
-                    QueueCommandCatalogue.ALL,
-                    PubSubCommandCatalogue.ALL,
-                    ServerCommandCatalogue.ALL,
-                    AccountCommandCatalogue.ALL,
-                    PerformanceCommandCatalogue.ALL,
-                    LogCommandCatalogue.ALL)
-            .flatMap(List::stream)
-            .toList()).stream().map(spec -> DataReturningWrites.contains(spec) ? spec.with(CommandTrait.RETURNS_DATA) : spec).toList();
+                            KeyCommandCatalogue.ALL,
+                            HashCommandCatalogue.ALL,
+                            SetCommandCatalogue.ALL,
+                            SortedSetCommandCatalogue.ALL,
+                            GeoCommandCatalogue.ALL,
+                            ListCommandCatalogue.ALL,
+                            BitmapCommandCatalogue.ALL,
+                            ScriptCommandCatalogue.ALL,
+                            StreamCommandCatalogue.ALL,
+                            TopicCommandCatalogue.ALL,
+                            QueueCommandCatalogue.ALL,
+                            PubSubCommandCatalogue.ALL,
+                            ServerCommandCatalogue.ALL,
+                            AccountCommandCatalogue.ALL,
+                            PerformanceCommandCatalogue.ALL,
+                            LogCommandCatalogue.ALL)
+                    .flatMap(List::stream)
+                    .toList())
+            .stream()
+            .map(spec -> DataReturningWrites.contains(spec) ? spec.with(CommandTrait.RETURNS_DATA) : spec)
+            .toList();
 
     private static final Map<String, CommandSpec> BY_NAME =
             ALL.stream().collect(Collectors.toUnmodifiableMap(CommandSpec::name, Function.identity()));

@@ -1,8 +1,8 @@
 package io.synap.server.core.command;
 
-import io.synap.server.core.security.EffectivePermissions;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.security.EffectivePermissions;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;

@@ -2,9 +2,9 @@ package io.synap.server.core.command;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.topology.LeaderTracker;
 import java.util.Set;
 import java.util.stream.Collectors;

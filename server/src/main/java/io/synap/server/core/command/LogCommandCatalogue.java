@@ -1,19 +1,19 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.ResourceKind;
 import io.synap.analysis.LogAnalysis;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.ProjectPermission;
 import io.synap.analysis.tail.LiveTailService;
 import io.synap.analysis.window.RequestMetricFeed;
-import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
 import java.util.List;
 import java.util.stream.Stream;
 

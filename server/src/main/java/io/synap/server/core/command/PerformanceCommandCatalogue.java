@@ -1,11 +1,11 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
 import java.util.List;
 
 /** The commands of the performance monitor, part of {@link CommandCatalogue}. */

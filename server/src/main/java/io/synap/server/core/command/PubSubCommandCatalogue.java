@@ -1,6 +1,5 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.FAST;
 import static io.synap.protocol.command.CommandFlag.LOADING;
 import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
@@ -9,10 +8,11 @@ import static io.synap.protocol.command.CommandFlag.STALE;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
-import io.synap.protocol.command.ResourceKind;
-import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;

@@ -1,11 +1,11 @@
 package io.synap.server.core.command;
 
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.quota.ClientRateLimiter;
-import io.synap.protocol.command.RateLimitClass;
 import io.synap.server.core.quota.RateLimiterRegistry;
 import io.synap.server.core.security.ConnectionAuthState;
 import org.jspecify.annotations.Nullable;

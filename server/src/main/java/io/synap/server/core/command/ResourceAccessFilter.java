@@ -1,11 +1,11 @@
 package io.synap.server.core.command;
 
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.protocol.command.Permission;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.queue.InternalQueues;
 import java.util.function.Predicate;
@@ -26,9 +26,17 @@ public final class ResourceAccessFilter {
     private ResourceAccessFilter(CommandSpec command, EffectivePermissions rights) {
         this.command = command;
         this.rights = rights;
-        this.all = rights.isUnlimited() || allowsAll(command, rights); }
+        this.all = rights.isUnlimited() || allowsAll(command, rights);
+    }
 
-private static boolean allowsAll(CommandSpec command, EffectivePermissions rights) {for (Permission each : command.needs()) { if (!rights.allowAll(command.domain(), each)) { return false; } } return true; }
+    private static boolean allowsAll(CommandSpec command, EffectivePermissions rights) {
+        for (Permission each : command.needs()) {
+            if (!rights.allowAll(command.domain(), each)) {
+                return false;
+            }
+        }
+        return true;
+    }
 
     public static ResourceAccessFilter of(CommandSpec command, EffectivePermissions rights) {
         return rights.isUnlimited() ? ALL : new ResourceAccessFilter(command, rights);
@@ -55,9 +63,17 @@ private static boolean allowsAll(CommandSpec command, EffectivePermissions right
 
     /** Whether it contains a name in native memory. */
     public boolean contains(long name, int length) {
-        return all || allows(name, length); }
+        return all || allows(name, length);
+    }
 
-private boolean allows(long name, int length) {for (Permission each : command.needs()) { if (!rights.allow(command.domain(), each, name, length)) { return false; } } return true; }
+    private boolean allows(long name, int length) {
+        for (Permission each : command.needs()) {
+            if (!rights.allow(command.domain(), each, name, length)) {
+                return false;
+            }
+        }
+        return true;
+    }
 
     /**
      * Selects the names of a list, for one thread. A list is filtered before it is cut into pages, because a cursor shows the last name
@@ -74,7 +90,9 @@ private boolean allows(long name, int length) {for (Permission each : command.ne
     /** @throws SynapException NO_PERMISSION, with the missing permission, if it does not contain the name */
     public void require(NativeRange name) {
         if (!all) {
-            for (Permission each : command.needs()) { rights.require(command.domain(), each, name); }
+            for (Permission each : command.needs()) {
+                rights.require(command.domain(), each, name);
+            }
         }
     }
 
@@ -105,7 +123,9 @@ private boolean allows(long name, int length) {for (Permission each : command.ne
      */
     public void requirePattern(byte[] pattern) {
         if (!all) {
-            for (Permission each : command.needs()) { rights.requirePattern(command.domain(), each, pattern); }
+            for (Permission each : command.needs()) {
+                rights.requirePattern(command.domain(), each, pattern);
+            }
         }
     }
 }

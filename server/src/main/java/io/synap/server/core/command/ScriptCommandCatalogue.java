@@ -4,8 +4,8 @@ import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.KeySpec;
-import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RetrySafety;
 import java.util.List;
 import java.util.Locale;
 

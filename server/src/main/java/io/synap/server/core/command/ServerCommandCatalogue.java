@@ -1,6 +1,5 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.FAST;
 import static io.synap.protocol.command.CommandFlag.LOADING;
@@ -12,10 +11,11 @@ import static io.synap.protocol.command.CommandFlag.STALE;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
-import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RateLimitClass;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;

@@ -1,12 +1,12 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import java.util.List;

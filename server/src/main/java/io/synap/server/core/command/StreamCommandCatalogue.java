@@ -1,6 +1,5 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandTrait;
 import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
@@ -8,11 +7,12 @@ import static io.synap.protocol.command.CommandFlag.FAST;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.RateLimitClass;
-import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;

@@ -1,12 +1,12 @@
 package io.synap.server.core.dispatch;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.durability.LogSyncBarrier;
 import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.hook.HookClient;

@@ -1,10 +1,10 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.SpellingSuggester;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,20 +1,20 @@
 package io.synap.server.core.dispatch;
 
 import io.synap.analysis.trace.Traceparent;
-import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.command.AccessControl;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RetrySafety;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.LoggedRequest;
 import io.synap.server.core.node.IdempotentRequest;
-import io.synap.protocol.command.RateLimitClass;
 import io.synap.server.core.security.ClientIdentity;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.core.value.JsonObjectReader;

@@ -1,11 +1,11 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.security.ConnectionAuthState;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;

@@ -1,7 +1,7 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.FieldSchema;
 
 /**
  * A path at which a client subscribes without sending a command. Its variable parts and its query are the arguments.
@@ -44,11 +44,19 @@ public record SubscriptionRoute(
     }
 
     /** LEGACY */
-    public static SubscriptionRoute webSocket(String command, String template, String query, String about, SubscriptionSource source) { return webSocket(command, template, FieldSchema.of(query), about, source); }
+    public static SubscriptionRoute webSocket(
+            String command, String template, String query, String about, SubscriptionSource source) {
+        return webSocket(command, template, FieldSchema.of(query), about, source);
+    }
 
     /** LEGACY */
-    public static SubscriptionRoute events(String command, String template, String query, String about, SubscriptionSource source) { return events(command, template, FieldSchema.of(query), about, source); }
+    public static SubscriptionRoute events(
+            String command, String template, String query, String about, SubscriptionSource source) {
+        return events(command, template, FieldSchema.of(query), about, source);
+    }
 
     /** LEGACY */
-    public SubscriptionRoute published(String otherTemplate, String otherQuery) { return published(otherTemplate, FieldSchema.of(otherQuery)); }
+    public SubscriptionRoute published(String otherTemplate, String otherQuery) {
+        return published(otherTemplate, FieldSchema.of(otherQuery));
+    }
 }

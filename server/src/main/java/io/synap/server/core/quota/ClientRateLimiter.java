@@ -1,7 +1,7 @@
 package io.synap.server.core.quota;
 
-import io.synap.protocol.command.RateLimitClass;
 import io.github.bucket4j.Bucket;
+import io.synap.protocol.command.RateLimitClass;
 import io.synap.server.core.quota.RateLimitSettings.Rate;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

@@ -1,9 +1,9 @@
 package io.synap.server.core.security;
 
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.analysis.job.ServerJobQueues;
 import io.synap.analysis.store.ProjectRooms;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;

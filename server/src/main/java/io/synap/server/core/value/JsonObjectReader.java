@@ -1,9 +1,9 @@
 package io.synap.server.core.value;
 
-import io.synap.protocol.command.FieldSchema;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.CharacterCodingException;
@@ -125,9 +125,11 @@ public final class JsonObjectReader implements RequestParameters {
     }
 
     /** Rejects fields that the schema does not accept. */
-public JsonObjectReader only(FieldSchema schema) { return only(schema.names(), schema::knows); }
+    public JsonObjectReader only(FieldSchema schema) {
+        return only(schema.names(), schema::knows);
+    }
 
-private JsonObjectReader only(Set<String> known, Predicate<String> others) {
+    private JsonObjectReader only(Set<String> known, Predicate<String> others) {
         known.forEach(this::asked);
         for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
             String name = names.next();

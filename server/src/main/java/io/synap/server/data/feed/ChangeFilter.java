@@ -1,10 +1,10 @@
 package io.synap.server.data.feed;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.List;

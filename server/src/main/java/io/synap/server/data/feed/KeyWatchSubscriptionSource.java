@@ -1,7 +1,7 @@
 package io.synap.server.data.feed;
 
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionSink;

@@ -1,14 +1,14 @@
 package io.synap.server.data.presence;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.security.Namespace;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import java.nio.charset.StandardCharsets;

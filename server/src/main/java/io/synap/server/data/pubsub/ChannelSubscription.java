@@ -1,13 +1,13 @@
 package io.synap.server.data.pubsub;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.ResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

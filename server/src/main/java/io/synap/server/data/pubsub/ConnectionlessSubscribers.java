@@ -1,10 +1,10 @@
 package io.synap.server.data.pubsub;
 
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.server.core.security.ClientIdentity;
-import io.synap.server.core.security.EffectivePermissions;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.EffectivePermissions;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

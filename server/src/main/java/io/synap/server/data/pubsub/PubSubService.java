@@ -1,12 +1,12 @@
 package io.synap.server.data.pubsub;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
-import io.synap.protocol.command.PermissionDomain;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -2,11 +2,11 @@ package io.synap.server.data.queue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandHandler;
 import io.synap.server.core.dispatch.CommandLimits;

@@ -1,9 +1,9 @@
 package io.synap.server.data.queue;
 
+import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.CommandRegistry;

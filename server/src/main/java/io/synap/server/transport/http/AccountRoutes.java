@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.account.AccountHandlers;
-import io.synap.protocol.command.FieldSchema;
 import java.util.List;
 
 /** The routes of the commands on accounts, which are those of the hivellm/synap-compatible API and more. Stateless. */

@@ -1,14 +1,14 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
 import io.synap.server.core.command.CollectionCommandCatalogue;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.collection.json.RespBridgeHandlers;
@@ -181,8 +181,7 @@ final class CollectionRoutes {
                 case "GET" -> HttpRoute.get(path);
                 case "PUT" -> HttpRoute.put(path).taking(Route.Body.JSON);
                 case "PATCH" -> HttpRoute.patch(path);
-                case "DELETE" ->
-                    HttpRoute.delete(path).taking(prefix.isEmpty() ? Route.Body.JSON : Route.Body.NONE);
+                case "DELETE" -> HttpRoute.delete(path).taking(prefix.isEmpty() ? Route.Body.JSON : Route.Body.NONE);
                 default -> HttpRoute.post(path);
             };
             RespCommandMapping row = RespCommandMappings.find(words[2]);
@@ -209,8 +208,8 @@ final class CollectionRoutes {
         Map<String, String> defaults = DEFAULTS.getOrDefault(route.template(), Map.of());
         FieldSchema takes = CommandCatalogue.get(row.name()).takes();
         // A query has no lists.
-        FieldSchema others = takes.without(field ->
-                variables.contains(field.name()) || (!hasBody && field.type().kind().equals("array")));
+        FieldSchema others = takes.without(field -> variables.contains(field.name())
+                || (!hasBody && field.type().kind().equals("array")));
         return (hasBody ? route.reads(others) : route.query(others))
                 .answers(CollectionCommandCatalogue.answers(row.results()))
                 .by(exchange -> rows.execute(

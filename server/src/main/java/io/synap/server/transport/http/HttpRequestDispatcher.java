@@ -1,11 +1,11 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.command.LeaderForwardingPolicy;
-import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.ReplyScheduler;

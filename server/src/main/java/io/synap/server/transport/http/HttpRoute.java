@@ -1,11 +1,11 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
 import io.synap.protocol.command.Route.Body;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandHandler;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
@@ -366,7 +366,16 @@ public final class HttpRoute {
     /** Binds a declared route to its handler. */
     public HttpRoute(CommandSpec spec, Route declared, RouteHandler handler) {
         this(HttpMethod.valueOf(declared.method()), declared.template(), declared.body(), handler);
-        command = spec.name(); summary = declared.summaryOf(spec); dialect = declared.dialect(); query = declared.queryOf(spec); request = declared.requestOf(spec); response = declared.responseOf(spec);
-        media = declared.media(); status = declared.status(); conditional = declared.conditional(); changing = declared.changes(); isPublic = declared.isPublic();
+        command = spec.name();
+        summary = declared.summaryOf(spec);
+        dialect = declared.dialect();
+        query = declared.queryOf(spec);
+        request = declared.requestOf(spec);
+        response = declared.responseOf(spec);
+        media = declared.media();
+        status = declared.status();
+        conditional = declared.conditional();
+        changing = declared.changes();
+        isPublic = declared.isPublic();
     }
 }

@@ -1,11 +1,11 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.IncrementalReply;

@@ -1,11 +1,11 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.value.NativeByteString;

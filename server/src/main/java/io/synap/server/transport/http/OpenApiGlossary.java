@@ -1,14 +1,14 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.JsonType;
-import io.synap.protocol.command.Field;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.FieldSchema;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -179,7 +179,8 @@ final class OpenApiGlossary {
         return scopes.stream()
                 .flatMap(scope -> Stream.of(scope + " " + place.mark + field.name(), scope + " " + field.name()))
                 .flatMap(key -> entries.getOrDefault(key, List.of()).stream())
-                .filter(entry -> field.type().kind().equals(ANY) || field.type().kind().equals(kind(entry.type())))
+                .filter(entry ->
+                        field.type().kind().equals(ANY) || field.type().kind().equals(kind(entry.type())))
                 .findFirst();
     }
 

@@ -1,24 +1,23 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.JsonType;
-import java.util.stream.Collectors;
-import io.synap.protocol.command.Field;
-import io.synap.protocol.command.Route;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.synap.server.core.command.CommandCatalogue;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.server.core.command.LeaderForwardingPolicy;
-import io.synap.protocol.command.ApiDialect;
-import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.Route;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.transport.http.OpenApiExample.Content;
 import io.synap.server.transport.http.OpenApiGlossary.Place;
 import io.vertx.core.http.HttpMethod;
@@ -27,6 +26,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** Writes one route as an operation of the OpenAPI document. Confined to one thread. */
 final class OpenApiOperationWriter {
@@ -66,8 +66,7 @@ final class OpenApiOperationWriter {
         if (route.isPublic()) {
             operation.put("description", "It needs no login: its path is the secret. It ignores unknown parameters.");
         } else if (!command.isForEveryone()) {
-            String permission =
-                    command.needs().stream().map(Permission::text).collect(Collectors.joining("` and `"));
+            String permission = command.needs().stream().map(Permission::text).collect(Collectors.joining("` and `"));
             String others = route.query().knows("unknown") ? "It ignores unknown parameters. " : "";
             operation.put("description", (hasFilters() ? FILTERS : others) + "Permission: `" + permission + "`.");
         }
@@ -85,14 +84,22 @@ final class OpenApiOperationWriter {
     }
 
     private boolean hasFilters() {
-        return route.query().fields().stream().anyMatch(field -> field.type().kind().equals("any"));
+        return route.query().fields().stream()
+                .anyMatch(field -> field.type().kind().equals("any"));
     }
 
     private void addParameters() {
         for (String segment : route.template().split("/", -1)) {
             if (segment.startsWith("{")) {
                 String name = segment.substring(1, segment.length() - 1);
-                Field known = command.pathVariable(name); parameters().add(parameter(known == null || known.description().isEmpty() ? Field.any(name, "") : Field.field(name, known.type(), known.description()), "path", command.name()));
+                Field known = command.pathVariable(name);
+                parameters()
+                        .add(parameter(
+                                known == null || known.description().isEmpty()
+                                        ? Field.any(name, "")
+                                        : Field.field(name, known.type(), known.description()),
+                                "path",
+                                command.name()));
             }
         }
         route.query().fields().forEach(field -> parameters().add(parameter(field, "query", command.name())));
@@ -131,7 +138,9 @@ final class OpenApiOperationWriter {
         boolean inPath = in.equals("path");
         // The filters of a list have no type of their own. They compare the field of the response, written as text.
         boolean isFilter = !inPath && !scope.isEmpty() && field.type().kind().equals("any");
-        ObjectNode schema = !field.description().isEmpty() ? fields.field(field, true) : fields.glossary.field(field, inPath ? Place.PATH : Place.REQUEST, scope);
+        ObjectNode schema = !field.description().isEmpty()
+                ? fields.field(field, true)
+                : fields.glossary.field(field, inPath ? Place.PATH : Place.REQUEST, scope);
         ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", in);
         parameter.put("required", field.required());
         if (schema.has("description")) {
@@ -272,6 +281,10 @@ final class OpenApiOperationWriter {
 
     /** LEGACY */
     private ObjectNode body(FieldSchema schema, Place place, String scope) {
-        return schema.value() != null || (!schema.isEmpty() && !schema.fields().getFirst().description().isEmpty()) ? fields.body(schema, place == Place.REQUEST) : fields.glossary.body(schema, place, scope);
+        return schema.value() != null
+                        || (!schema.isEmpty()
+                                && !schema.fields().getFirst().description().isEmpty())
+                ? fields.body(schema, place == Place.REQUEST)
+                : fields.glossary.body(schema, place, scope);
     }
 }

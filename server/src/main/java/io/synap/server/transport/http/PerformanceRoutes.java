@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.core.command.AccessControl;
-import io.synap.protocol.command.Route;
 import io.synap.analysis.export.PerformanceHtmlReport;
+import io.synap.protocol.command.Route;
+import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.PerformanceCommandCatalogue;
 import io.synap.server.core.performance.PerformanceMonitor;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import io.synap.server.data.queue.QueueHandlerRegistry;
 import io.synap.server.data.queue.QueueMessageField;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.value.JsonObjectReader;

@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.vertx.core.http.HttpMethod;

@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.FieldSchema;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.util.ArrayList;
 import java.util.List;

@@ -44,9 +44,7 @@ final class SystemRoutes {
         all.add(HttpRoute.get("/ready", this::ready)
                 .command("server.health", "The same as /health/ready, at the path where clients of Loki ask.")
                 .answers("status:string reason?:string"));
-        all.add(HttpRoute.put(PREFIX + "/config/{name}")
-                .taking(Route.Body.JSON)
-                .command("config.set"));
+        all.add(HttpRoute.put(PREFIX + "/config/{name}").taking(Route.Body.JSON).command("config.set"));
         all.add(ProfileRoute.route());
         all.add(HttpRoute.get(PREFIX + "/slowlog").command("slowlog.list"));
         all.add(HttpRoute.delete(PREFIX + "/slowlog").command("slowlog.reset"));

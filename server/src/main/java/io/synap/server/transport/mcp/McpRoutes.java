@@ -1,6 +1,5 @@
 package io.synap.server.transport.mcp;
 
-import io.synap.server.core.command.AccessControl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,9 +7,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.JsonObjectReader;

@@ -1,6 +1,5 @@
 package io.synap.server.transport.mcp;
 
-import io.synap.protocol.command.Field;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,8 +9,9 @@ import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.analysis.tokenbudget.DetailTier;
-import io.synap.protocol.error.SynapException;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.List;
 import java.util.Locale;
@@ -41,7 +41,8 @@ record McpToolArgument(String name, String type, boolean required, String descri
 
     static McpToolArgument of(String field, String description, String... choices) {
         Field parsed = FieldSchema.of(field).fields().getFirst();
-        return new McpToolArgument(parsed.name(), parsed.type().kind(), parsed.required(), description, List.of(choices));
+        return new McpToolArgument(
+                parsed.name(), parsed.type().kind(), parsed.required(), description, List.of(choices));
     }
 
     /** Several providers of models refuse a schema without exactly one type, or an array without {@code items}. */

@@ -1,9 +1,9 @@
 package io.synap.server.transport.resp;
 
 import io.synap.analysis.parse.CharScanner;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.MissingGrantException;
-import io.synap.protocol.command.PermissionDomain;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;

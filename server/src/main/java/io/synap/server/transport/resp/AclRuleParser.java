@@ -1,8 +1,8 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.User;
-import io.synap.protocol.command.Permission;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.transport.resp.AclPermissions.Keys;
 import java.util.ArrayList;

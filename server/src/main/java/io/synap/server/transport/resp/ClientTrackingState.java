@@ -1,13 +1,13 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
-import io.synap.server.core.node.KeyChangeNotifier;
-import io.synap.server.core.security.EffectivePermissions;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.node.KeyChangeNotifier;
+import io.synap.server.core.security.EffectivePermissions;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

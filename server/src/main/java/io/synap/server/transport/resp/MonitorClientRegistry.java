@@ -1,9 +1,9 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.command.Permission;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;

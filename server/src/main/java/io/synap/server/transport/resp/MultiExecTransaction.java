@@ -2,11 +2,11 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.protocol.command.CommandFlag;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
 import java.util.ArrayList;

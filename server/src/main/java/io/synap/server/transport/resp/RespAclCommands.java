@@ -1,5 +1,8 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -9,9 +12,6 @@ import io.synap.server.core.account.AccountWriter;
 import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.account.User;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;

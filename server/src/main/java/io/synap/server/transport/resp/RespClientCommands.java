@@ -1,9 +1,9 @@
 package io.synap.server.transport.resp;
 
-import io.synap.server.core.node.ClientRegistry;
-import io.synap.server.core.node.WatchedKeys;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.node.ClientRegistry;
+import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.RespClientState.ReplyMode;
 import java.util.ArrayList;
 import java.util.Comparator;

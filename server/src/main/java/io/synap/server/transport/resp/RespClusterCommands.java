@@ -1,10 +1,10 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.protocol.command.KeySpec;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;

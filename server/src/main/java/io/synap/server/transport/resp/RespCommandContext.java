@@ -1,6 +1,8 @@
 package io.synap.server.transport.resp;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
@@ -12,8 +14,6 @@ import io.synap.protocol.resp.RespText;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.data.collection.RespCollectionCommands;
 import io.synap.server.data.collection.RespCommandRequest;
 import io.synap.server.data.collection.ResumableCommand;

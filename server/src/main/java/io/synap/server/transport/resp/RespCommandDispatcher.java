@@ -1,11 +1,11 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
-import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.resp.RespArguments;
 import java.util.stream.IntStream;
 
 /** A command of the Redis protocol: its index in the catalogue, its name in error messages, and its handler. */

@@ -1,11 +1,11 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandFlag;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.node.DatabaseService;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.collection.CollectionAccessor;

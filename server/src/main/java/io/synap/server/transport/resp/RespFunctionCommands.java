@@ -1,10 +1,10 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.rdb.RdbDumpPayload;
 import io.synap.protocol.rdb.RdbException;
 import io.synap.protocol.resp.Glob;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.data.script.FunctionLibrary;
 import io.synap.server.data.script.FunctionLibraryStore;
 import io.synap.server.data.script.LuaScript;

@@ -1,14 +1,14 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.resp.Glob;
-import io.synap.protocol.resp.RespArguments;
-import io.synap.protocol.resp.RespText;
-import io.synap.server.core.command.CommandCatalogue;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.resp.Glob;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.protocol.resp.RespText;
+import io.synap.server.core.command.CommandCatalogue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

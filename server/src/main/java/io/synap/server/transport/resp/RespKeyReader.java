@@ -2,9 +2,9 @@ package io.synap.server.transport.resp;
 
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.protocol.command.Permission;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;

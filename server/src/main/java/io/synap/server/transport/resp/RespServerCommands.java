@@ -2,9 +2,9 @@ package io.synap.server.transport.resp;
 
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.RoomCopier;
-import io.synap.server.core.node.DataNode;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.node.DataNode;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

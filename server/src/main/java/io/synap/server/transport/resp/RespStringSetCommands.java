@@ -3,12 +3,12 @@ package io.synap.server.transport.resp;
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import org.jspecify.annotations.Nullable;
 
 /** SET, its older variants, and the commands that return a value and change it. Confined to one event loop. */

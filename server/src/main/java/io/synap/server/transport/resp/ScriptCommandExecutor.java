@@ -1,9 +1,9 @@
 package io.synap.server.transport.resp;
 
-import io.synap.server.core.command.AccessControl;
+import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.protocol.command.CommandFlag;
+import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;

@@ -1,10 +1,10 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.script.LuaInterpreter;
 import io.synap.server.data.script.LuaScript;

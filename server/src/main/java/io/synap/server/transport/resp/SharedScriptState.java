@@ -1,8 +1,8 @@
 package io.synap.server.transport.resp;
 
-import io.synap.server.core.node.DataNode;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.data.script.FunctionLibraryStore;
 import io.synap.server.data.script.ScriptCache;
 import io.synap.server.data.script.ScriptLimits;

@@ -1,11 +1,11 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
 import io.synap.server.core.dispatch.ConnectionEventSink;

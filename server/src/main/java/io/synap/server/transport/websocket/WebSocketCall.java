@@ -1,5 +1,6 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
 import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
@@ -9,7 +10,6 @@ import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.BufferedResultEncoder;
 import org.jspecify.annotations.Nullable;
 

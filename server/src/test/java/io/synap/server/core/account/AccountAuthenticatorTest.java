@@ -10,13 +10,13 @@ import static io.synap.server.core.account.AccountFixture.mayRead;
 import static io.synap.server.core.account.AccountFixture.mayWrite;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.account.AccountWriter.CreatedKey;
 import io.synap.server.core.account.AccountWriter.NewKey;
 import io.synap.server.core.security.CidrRange;
 import io.synap.server.core.security.ClientIdentity;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.security.PermissionGrant;
 import java.time.Duration;
 import java.util.List;

@@ -2,14 +2,14 @@ package io.synap.server.core.account;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.account.AccountWriter.NewKey;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.security.PermissionGrant;
 import java.security.SecureRandom;
 import java.util.List;

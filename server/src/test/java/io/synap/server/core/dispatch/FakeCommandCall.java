@@ -1,7 +1,7 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.protocol.command.ApiDialect;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.BoundedJsonParser;

@@ -3,9 +3,9 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.operation.SessionId;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.node.MemoryBudget;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,9 +1,8 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Field;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Field;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

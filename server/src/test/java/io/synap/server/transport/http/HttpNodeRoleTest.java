@@ -1,13 +1,13 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.command.NodeRoleRule;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ReplicationRole;

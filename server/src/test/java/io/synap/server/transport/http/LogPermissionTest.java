@@ -1,15 +1,15 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.Route;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Permission;
 import io.synap.server.core.security.PermissionGrant;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -117,8 +117,8 @@ class LogPermissionTest {
     @Test
     void aShipperCannotNameAnotherProject() {
         List<HttpRoute> shippers = ROUTES.stream()
-                .filter(route -> route.body() == Route.Body.BYTES
-                        && !route.template().contains("{"))
+                .filter(route ->
+                        route.body() == Route.Body.BYTES && !route.template().contains("{"))
                 .toList();
         assertThat(shippers).hasSizeGreaterThan(3);
         for (HttpRoute route : shippers) {

@@ -1,14 +1,14 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandFlag;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.BoundedJsonParser;
 import java.io.IOException;

@@ -2,11 +2,11 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.operation.SessionId;
 import io.synap.protocol.operation.SessionLimits;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.RetrySafety;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.google.protobuf.ByteString;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.v1.Answer;
 import io.synap.protocol.v1.ClientFrame;
 import io.synap.protocol.v1.Event;
@@ -13,7 +14,6 @@ import io.synap.protocol.v1.Request;
 import io.synap.protocol.v1.ServerFrame;
 import io.synap.protocol.v1.ServerMessage;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.RandomValues;
@@ -211,7 +211,9 @@ final class WebSocketProtoTest {
     }
 
     private static io.synap.protocol.v1.Value bytes(byte... bytes) {
-        return io.synap.protocol.v1.Value.newBuilder().setBytes(ByteString.copyFrom(bytes)).build();
+        return io.synap.protocol.v1.Value.newBuilder()
+                .setBytes(ByteString.copyFrom(bytes))
+                .build();
     }
 
     @Test
@@ -239,13 +241,15 @@ final class WebSocketProtoTest {
             assertThat(results.get(2L)).isEqualTo(bytes(odd));
             assertThat(member(results, 3, "keys").getList().getValues(0)).isEqualTo(bytes(odd));
             assertThat(member(results, 4, "queue")).isEqualTo(bytes(odd));
-            io.synap.protocol.v1.Value message = member(results, 6, "messages").getList().getValues(0);
+            io.synap.protocol.v1.Value message =
+                    member(results, 6, "messages").getList().getValues(0);
             assertThat(message.getObject().getMembersOrThrow("payload")).isEqualTo(bytes(odd));
             assertThat(message.getObject().getMembersOrThrow("ordering_key")).isEqualTo(bytes(odd));
         }
     }
 
-    private static io.synap.protocol.v1.Value member(Map<Long, io.synap.protocol.v1.Value> results, long id, String name) {
+    private static io.synap.protocol.v1.Value member(
+            Map<Long, io.synap.protocol.v1.Value> results, long id, String name) {
         io.synap.protocol.v1.Value result = results.getOrDefault(id, io.synap.protocol.v1.Value.getDefaultInstance());
         return result.getObject().getMembersOrDefault(name, io.synap.protocol.v1.Value.getDefaultInstance());
     }

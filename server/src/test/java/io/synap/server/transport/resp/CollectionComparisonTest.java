@@ -2,8 +2,8 @@ package io.synap.server.transport.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.core.command.CommandCatalogue;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.server.core.command.CommandCatalogue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,8 +2,8 @@ package io.synap.server.transport.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.core.node.DataNode;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.data.notify.KeyspaceNotificationPublisher;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,13 +1,12 @@
 package io.synap.server.data.collection.json;
 
-import io.synap.protocol.command.Field;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.socket.EventLoopTimeSlices;

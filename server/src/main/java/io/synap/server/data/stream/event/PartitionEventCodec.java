@@ -1,8 +1,8 @@
 package io.synap.server.data.stream.event;
 
 import io.synap.engine.StorageEngine;
-import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.operation.EventFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.value.JsonObjectReader;

@@ -1,11 +1,11 @@
 package io.synap.server.data.stream.subscription;
 
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionSink;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.presence.PresenceSubscription;

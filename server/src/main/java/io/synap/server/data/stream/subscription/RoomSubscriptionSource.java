@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.subscription;
 
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.dispatch.CommandCall;
@@ -9,7 +10,6 @@ import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.security.Namespace;
-import io.synap.protocol.command.Permission;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.presence.PresenceFanOutRegistry;
