@@ -1,8 +1,10 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.core.topology.LeaderTracker;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -46,7 +48,7 @@ public final class LeaderForwardingPolicy {
         boolean mayBeOlder = client.allowsStaleReads()
                 && command.needsData()
                 && !command.writes()
-                && !(command.keys().any() && CollectionCommandCatalogue.mayWrite(command))
+                && !(command.keys().any() && command.mayWrite())
                 && node.role() == ReplicationRole.REPLICA
                 && leadership.hasLeaderContact();
         return !mayBeOlder;

@@ -1,13 +1,18 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFlag.FAST;
-import static io.synap.server.core.command.CommandFlag.LOADING;
-import static io.synap.server.core.command.CommandFlag.NOSCRIPT;
-import static io.synap.server.core.command.CommandFlag.PUBSUB;
-import static io.synap.server.core.command.CommandFlag.STALE;
+import static io.synap.protocol.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.LOADING;
+import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
+import static io.synap.protocol.command.CommandFlag.PUBSUB;
+import static io.synap.protocol.command.CommandFlag.STALE;
 
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -48,7 +53,7 @@ final class PubSubCommandCatalogue {
                         .answers("topic?:string subscriber_count:integer")
                         .of(ResourceKind.CHANNEL, "topic"),
                 command(Permission.READ, "stats", "Returns figures about all channels.")
-                        .onAll()
+                        .with(CommandTrait.ON_ALL_NAMES)
                         .answers("total_topics:integer total_subscribers:integer total_wildcard_subscriptions:integer"
                                 + " messages_published:integer messages_delivered:integer slow_consumers:integer"));
     }
@@ -69,7 +74,7 @@ final class PubSubCommandCatalogue {
                 changes("read", "Returns changes of what is stored, and can wait for them.")
                         .takes("family?:any families?:array match?:any limit?:integer wait_ms?:integer cursor?:string")
                         .answers("data:array metadata:object")
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 changes("subscribe", "Subscribes to the changes of what is stored."),
                 changes("unsubscribe", "Ends a subscription to changes.").flagged(LOADING),
                 ofConnection("list", "Lists the subscriptions of the connection."),

@@ -1,11 +1,18 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFlag.BLOCKING;
-import static io.synap.server.core.command.CommandFlag.DENYOOM;
-import static io.synap.server.core.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.BLOCKING;
+import static io.synap.protocol.command.CommandFlag.DENYOOM;
+import static io.synap.protocol.command.CommandFlag.FAST;
 
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RetrySafety;
 import io.synap.server.data.queue.QueueMessageField;
 import java.util.List;
 import java.util.stream.Stream;
@@ -53,7 +60,7 @@ final class QueueCommandCatalogue {
                 write("receive", "Delivers messages under a lease, and can wait for them.")
                         .takes("max?:integer consumer?:string wait_ms?:integer no_ack?:boolean type?:string " + LEASE)
                         .answers("messages:array")
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .needs(Permission.READ)
                         .redis("QRECEIVE", -3, KeySpec.ONE, BLOCKING),
                 write("consume", "Delivers one message, in the form of the published protocol.")

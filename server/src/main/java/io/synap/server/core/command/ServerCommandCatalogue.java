@@ -1,16 +1,21 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFlag.BLOCKING;
-import static io.synap.server.core.command.CommandFlag.FAST;
-import static io.synap.server.core.command.CommandFlag.LOADING;
-import static io.synap.server.core.command.CommandFlag.NOSCRIPT;
-import static io.synap.server.core.command.CommandFlag.NO_AUTH;
-import static io.synap.server.core.command.CommandFlag.READONLY;
-import static io.synap.server.core.command.CommandFlag.STALE;
+import static io.synap.protocol.command.CommandFlag.BLOCKING;
+import static io.synap.protocol.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.LOADING;
+import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
+import static io.synap.protocol.command.CommandFlag.NO_AUTH;
+import static io.synap.protocol.command.CommandFlag.READONLY;
+import static io.synap.protocol.command.CommandFlag.STALE;
 
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RateLimitClass;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -28,11 +33,11 @@ final class ServerCommandCatalogue {
     private static List<CommandSpec> connection() {
         return List.of(
                 connection("HELLO", -1, "Selects the protocol version.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
-                        .withSecrets(),
+                        .with(CommandTrait.SECRETS),
                 connection("AUTH", -2, "Authenticates the connection.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
                         .takes("token?:string user?:string password?:string")
                         .answers("success:boolean user:string")
-                        .withSecrets()
+                        .with(CommandTrait.SECRETS)
                         .named(),
                 connection("PING", -1, "Returns PONG, or its argument.", FAST),
                 connection("ECHO", 2, "Returns its argument.", LOADING, STALE, FAST),
@@ -71,7 +76,7 @@ final class ServerCommandCatalogue {
                 server(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE),
                 server(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings."),
                 server(Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
-                        .withSecrets(),
+                        .with(CommandTrait.SECRETS),
                 server(Permission.READ, "TIME", 1, "Returns the server's time.", LOADING, STALE, FAST),
                 server(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST),
                 server(Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
@@ -92,7 +97,7 @@ final class ServerCommandCatalogue {
                                 LOADING,
                                 STALE,
                                 NO_AUTH)
-                        .withSecrets(),
+                        .with(CommandTrait.SECRETS),
                 admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE),
                 server(Permission.READ, "CLUSTER", -2, "Reports on the cluster."),
                 admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE));
@@ -107,7 +112,7 @@ final class ServerCommandCatalogue {
                                 "Waits until replicas have the last write of the connection.",
                                 NOSCRIPT,
                                 BLOCKING)
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 server(
                                 Permission.READ,
                                 "WAITAOF",
@@ -115,7 +120,7 @@ final class ServerCommandCatalogue {
                                 "Waits until the last write of the connection is on disk, here and on replicas.",
                                 NOSCRIPT,
                                 BLOCKING)
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 admin("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT),
                 admin("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT),
                 admin("BGREWRITEAOF", 1, "Takes a snapshot and trims the log.", NOSCRIPT),
@@ -127,7 +132,7 @@ final class ServerCommandCatalogue {
         return List.of(
                 named(Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
                         .answers("node:string leader:string term:integer feature_level:integer members:array")
-                        .onAll(),
+                        .with(CommandTrait.ON_ALL_NAMES),
                 named(Permission.ADMIN, "cluster.drain", "Lets another member lead instead of this one.")
                         .takes("node?:string to?:string")
                         .answers("changed:boolean"),
@@ -136,7 +141,7 @@ final class ServerCommandCatalogue {
                         .answers("changed:boolean"),
                 named(Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
                         .answers("groups:array")
-                        .onAll(),
+                        .with(CommandTrait.ON_ALL_NAMES),
                 named(
                                 Permission.ADMIN,
                                 "cluster.add_group",
@@ -181,7 +186,7 @@ final class ServerCommandCatalogue {
                 named(Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
                         .answers("role:string history:string operations:integer port:integer primary?:object"
                                 + " replicas:array")
-                        .onAll(),
+                        .with(CommandTrait.ON_ALL_NAMES),
                 named(Permission.ADMIN, "replication.follow", "Makes the server a replica of another one.")
                         .takes("address:string replace?:boolean")
                         .answers("role:string changed:boolean"),
@@ -197,7 +202,7 @@ final class ServerCommandCatalogue {
                         .withoutLogin(),
                 route(Permission.READ, "server.metrics", "Returns metrics.")
                         .counts(RateLimitClass.FREE)
-                        .onAll(),
+                        .with(CommandTrait.ON_ALL_NAMES),
                 route(Permission.READ, "server.page", "Returns a web page, or one of its files.")
                         .withoutLogin(),
                 route(Permission.READ, "server.openapi", "Returns the description of all routes.")

@@ -1,10 +1,13 @@
 package io.synap.server.data.script;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.rdb.RdbDumpPayload;
 import io.synap.protocol.rdb.RdbException;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.script.FunctionLibrary;
+import io.synap.server.data.script.FunctionLibraryStore;
+import io.synap.server.data.script.LuaScript;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandEntry;
 import io.synap.server.transport.resp.RespCommandHandler;

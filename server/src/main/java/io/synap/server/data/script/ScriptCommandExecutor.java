@@ -1,11 +1,15 @@
 package io.synap.server.data.script;
 
+import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.command.CommandFlag;
+import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.data.script.ScriptCommandHost;
+import io.synap.server.data.script.ScriptExecutionControl;
+import io.synap.server.data.script.ScriptOutputBuffer;
 import io.synap.server.transport.resp.CrossSlotCheck;
 import io.synap.server.transport.resp.RespCaller;
 import io.synap.server.transport.resp.RespClientState;
@@ -140,7 +144,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         List<Integer> named = command.publishes() && arguments.count() > 1
                 ? List.of(1)
                 : RespKeyArguments.keys(command.spec().keys(), arguments, 0);
-        boolean isAllowed = command.spec().admits(identity)
+        boolean isAllowed = AccessControl.admits(command.spec(), identity)
                 && named.stream().allMatch(key -> names.contains(arguments.address(key), arguments.length(key)));
         return line(isAllowed ? ":1" : ":0");
     }

@@ -1,8 +1,12 @@
 package io.synap.server.data.script;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.script.FunctionLibraryStore;
+import io.synap.server.data.script.ScriptCache;
+import io.synap.server.data.script.ScriptLimits;
+import io.synap.server.data.script.ScriptStopReason;
 import io.synap.server.transport.resp.RespCommandContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

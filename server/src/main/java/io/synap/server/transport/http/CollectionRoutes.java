@@ -2,12 +2,13 @@ package io.synap.server.transport.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
 import io.synap.server.core.command.CollectionCommandCatalogue;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.FieldSchema;
-import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.collection.json.RespBridgeHandlers;
@@ -178,10 +179,9 @@ final class CollectionRoutes {
             String path = prefix + words[1];
             HttpRoute route = switch (words[0]) {
                 case "GET" -> HttpRoute.get(path);
-                case "PUT" -> HttpRoute.put(path).taking(HttpRoute.Body.JSON);
+                case "PUT" -> HttpRoute.put(path).taking(Route.Body.JSON);
                 case "PATCH" -> HttpRoute.patch(path);
-                case "DELETE" ->
-                    HttpRoute.delete(path).taking(prefix.isEmpty() ? HttpRoute.Body.JSON : HttpRoute.Body.NONE);
+                case "DELETE" -> HttpRoute.delete(path).taking(prefix.isEmpty() ? Route.Body.JSON : Route.Body.NONE);
                 default -> HttpRoute.post(path);
             };
             RespCommandMapping row = RespCommandMappings.find(words[2]);
@@ -204,12 +204,12 @@ final class CollectionRoutes {
                 variables.add(part.substring(1, part.length() - 1));
             }
         }
-        boolean hasBody = route.body() != HttpRoute.Body.NONE;
+        boolean hasBody = route.body() != Route.Body.NONE;
         Map<String, String> defaults = DEFAULTS.getOrDefault(route.template(), Map.of());
         FieldSchema takes = CommandCatalogue.get(row.name()).takes();
         // A query has no lists.
-        FieldSchema others = takes.without(field ->
-                variables.contains(field.name()) || (!hasBody && field.type().equals("array")));
+        FieldSchema others = takes.without(field -> variables.contains(field.name())
+                || (!hasBody && field.type().kind().equals("array")));
         return (hasBody ? route.reads(others) : route.query(others))
                 .answers(CollectionCommandCatalogue.answers(row.results()))
                 .by(exchange -> rows.execute(

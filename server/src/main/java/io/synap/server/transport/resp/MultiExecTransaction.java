@@ -2,12 +2,12 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.command.CommandFlag;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;

@@ -1,9 +1,7 @@
 package io.synap.server.data.collection;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.transport.resp.RedisComparisonFixture;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
 
 /** Hashes, sets and lists answer as those of Redis, and the deadlines of fields as those of Valkey. */
 @Tag("ci")

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.command.NodeRoleRule;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ReplicationRole;
@@ -182,7 +183,7 @@ final class HttpNodeRoleTest {
             String line = route.method() + " " + route.template().replaceAll("\\{\\w+}", "999");
             // Without this wrong argument, a profile would be recorded for a long time.
             line += route.template().endsWith("/profile") ? "?duration_ms=0" : "";
-            HttpResponse<byte[]> response = route.body() == HttpRoute.Body.NONE
+            HttpResponse<byte[]> response = route.body() == Route.Body.NONE
                     ? cluster.server.send(line, "")
                     : call(cluster.server, line, arguments(route.command()));
             CommandSpec spec = CommandCatalogue.get(route.command());

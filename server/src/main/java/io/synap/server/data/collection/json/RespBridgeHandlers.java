@@ -2,13 +2,13 @@ package io.synap.server.data.collection.json;
 
 import io.synap.engine.family.DataTypeStore.Kind;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.table.RespCommandMapping;
-import io.synap.server.core.command.CollectionCommandCatalogue;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandFamily;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -20,7 +20,6 @@ import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -201,7 +200,7 @@ public final class RespBridgeHandlers {
                     ErrorCode.NOT_SUPPORTED,
                     "'" + outer.name() + "' executes commands on data, not " + spec.redisName());
         }
-        if (CollectionCommandCatalogue.mayWrite(spec) && !outer.writes()) {
+        if (spec.mayWrite() && !outer.writes()) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, spec.redisName() + " can write; use redis.call");
         }
         return spec;

@@ -1,5 +1,8 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.AccountAuthenticator;
@@ -8,9 +11,6 @@ import io.synap.server.core.account.AccountWriter;
 import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.account.User;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.transport.resp.AclLog;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;

@@ -1,9 +1,9 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.node.ClientRegistry;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.transport.resp.ClientPause;
 import io.synap.server.transport.resp.RespClientListEntry;
 import io.synap.server.transport.resp.RespClientState;

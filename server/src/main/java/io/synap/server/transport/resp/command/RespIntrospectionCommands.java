@@ -1,13 +1,13 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.resp.Glob;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandFamily;
-import io.synap.server.core.command.CommandFlag;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.command.KeySpec;
-import io.synap.server.core.security.Permission;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SubcommandDispatcher;

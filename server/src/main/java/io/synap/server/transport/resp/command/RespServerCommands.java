@@ -1,8 +1,8 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;

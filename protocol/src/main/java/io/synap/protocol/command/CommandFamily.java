@@ -1,6 +1,4 @@
-package io.synap.server.core.command;
-
-import io.synap.server.core.security.PermissionDomain;
+package io.synap.protocol.command;
 
 /** The family of a command. */
 public enum CommandFamily {
