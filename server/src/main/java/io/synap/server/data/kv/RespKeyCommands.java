@@ -9,7 +9,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.data.kv.KeyMoveService;
 import io.synap.server.data.kv.KeyMoveService.Kind;
 import io.synap.server.data.kv.KeyMoveService.Order;
 import io.synap.server.data.kv.KvService.Move;

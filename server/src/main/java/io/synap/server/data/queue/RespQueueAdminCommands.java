@@ -1,13 +1,8 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
-import io.synap.server.data.queue.InternalQueues;
-import io.synap.server.data.queue.QueueListCursor;
-import io.synap.server.data.queue.QueueStatsSnapshot;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespValueWriter;

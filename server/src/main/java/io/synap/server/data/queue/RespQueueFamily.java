@@ -1,7 +1,7 @@
 package io.synap.server.data.queue;
 
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespEventLoop;

@@ -2,8 +2,6 @@ package io.synap.server.data.script;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.server.data.script.LuaScript;
-import io.synap.server.data.script.ScriptCache;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SubcommandDispatcher;

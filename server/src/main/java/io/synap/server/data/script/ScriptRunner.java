@@ -1,16 +1,8 @@
 package io.synap.server.data.script;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.data.script.LuaInterpreter;
-import io.synap.server.data.script.LuaScript;
-import io.synap.server.data.script.ScriptFlag;
-import io.synap.server.data.script.ScriptInvocation;
-import io.synap.server.data.script.ScriptOutputBuffer;
 import io.synap.server.transport.resp.CrossSlotCheck;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandEntry;

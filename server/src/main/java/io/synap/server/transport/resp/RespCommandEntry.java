@@ -1,10 +1,10 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.command.CommandFamily;
-import io.synap.server.core.command.CommandFlag;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;

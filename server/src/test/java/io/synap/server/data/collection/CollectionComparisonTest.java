@@ -1,5 +1,7 @@
 package io.synap.server.data.collection;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.RedisComparisonFixture;
@@ -14,7 +16,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Hashes, sets and lists answer as those of Redis, and the deadlines of fields as those of Valkey. */
 @Tag("ci")

@@ -1,5 +1,7 @@
 package io.synap.server.transport.resp;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.data.notify.KeyspaceNotificationPublisher;
@@ -12,7 +14,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Collects a node's keyspace notifications: each message as channel, blank, payload. */
 public final class KeyspaceNotificationCollector implements KeyspaceNotificationPublisher.Publisher, AutoCloseable {

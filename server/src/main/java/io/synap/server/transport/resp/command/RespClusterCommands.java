@@ -1,7 +1,6 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.DataNode;

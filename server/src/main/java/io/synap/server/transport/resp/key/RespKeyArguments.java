@@ -1,11 +1,11 @@
 package io.synap.server.transport.resp.key;
 
+import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespText;
-import io.synap.server.core.command.KeySpec;
 import java.util.ArrayList;
 import java.util.List;
 
