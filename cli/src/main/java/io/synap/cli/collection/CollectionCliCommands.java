@@ -8,7 +8,7 @@ import io.synap.cli.command.CommandNode;
 import io.synap.cli.command.ResultPrinter;
 import io.synap.protocol.table.FieldType;
 import io.synap.protocol.table.RespCommandMapping;
-import io.synap.protocol.table.RespCommandMapping.Field;
+import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMappings;
 import io.synap.protocol.table.RespReplyConversion;
 import java.util.EnumSet;
@@ -86,10 +86,10 @@ public final class CollectionCliCommands {
     }
 
     private static void complete(ClientCommand command, RespCommandMapping row) {
-        List<Field> fields = row.fields();
+        List<Argument> fields = row.fields();
         boolean restTaken = false;
         for (int i = 0; i < fields.size(); i++) {
-            Field field = fields.get(i);
+            Argument field = fields.get(i);
             String label = field.name().toUpperCase(Locale.ROOT);
             boolean isLast = fields.subList(i + 1, fields.size()).stream()
                     .noneMatch(later -> later.required() || REPEATED.contains(later.type()));
@@ -117,7 +117,7 @@ public final class CollectionCliCommands {
                         : ResultPrinter.result());
     }
 
-    private static CliParameter<?> parameter(String synopsis, Field field) {
+    private static CliParameter<?> parameter(String synopsis, Argument field) {
         String name = field.name();
         String usual = field.otherwise().isEmpty() ? "" : "Default: " + field.otherwise() + ".";
         return switch (field.type()) {

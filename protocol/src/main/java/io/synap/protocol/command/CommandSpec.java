@@ -148,6 +148,12 @@ public final class CommandSpec {
         return copy(spec -> spec.traits = all);
     }
 
+    public CommandSpec without(CommandTrait trait) {
+        Set<CommandTrait> others = EnumSet.copyOf(traits);
+        others.remove(trait);
+        return copy(spec -> spec.traits = others);
+    }
+
     /** Its arguments beside the names. */
     public CommandSpec takes(FieldSource... fields) {
         return copy(spec -> spec.takes = FieldSchema.of(fields));

@@ -19,6 +19,8 @@ public final class CommonFields {
     public static final Field WAIT_MS =
             integer("wait_ms", "How long to wait if there is nothing yet; at most limits.wait_millis_max.");
 
+    public static final Field CREDIT = integer("credit", "How many events the server may send.");
+
     public static final Field PREFIX = string("prefix", "Only names that start with this.");
     public static final Field LIMIT = integer("limit", "The most items of a page. The server can return fewer.")
             .atLeast(1);
@@ -26,7 +28,7 @@ public final class CommonFields {
     public static final FieldSchema PAGING = FieldSchema.optional(LIMIT, CURSOR);
 
     public static final Field COUNT = integer("count", "The number of items.");
-    public static final Field PAGE_LIMIT = LIMIT.about("The most items of this page.");
+    public static final Field PAGE_LIMIT = integer("limit", "The most items of this page.");
     public static final Field NEXT_CURSOR =
             CURSOR.about("The cursor for the next page; null on the last one.").orNull();
     public static final Field TOTAL = integer("total", "The number of items on all pages.");

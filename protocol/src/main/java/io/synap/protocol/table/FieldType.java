@@ -1,66 +1,56 @@
 package io.synap.protocol.table;
 
-import java.util.HashMap;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.BOOLEAN;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.arrayOf;
+import static io.synap.protocol.command.JsonType.mapOf;
+
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.table.RespCommandMapping.Argument;
 import java.util.List;
-import java.util.Map;
 
 /** What a field of a payload holds, and which arguments it becomes. */
+@SuppressWarnings("ImmutableEnumChecker") // JsonType is immutable
 public enum FieldType {
-    KEY("string", "key source destination"),
-    KEYS("array", "keys sources source_keys"),
+    KEY(STRING),
+    KEYS(arrayOf(STRING)),
     /** Text, bytes, or other JSON as its compact text. */
-    VALUE("any", "field value member member1 member2 from_member pivot"),
-    VALUES("array", "fields values members args hashes"),
+    VALUE(ANY),
+    VALUES(arrayOf(ANY)),
     /** Values, of which an array of numbers stands for these bytes. */
-    OCTETS("array", "elements"),
-    TEXT("string", "cursor pattern script sha1"),
+    OCTETS(arrayOf(ANY)),
+    TEXT(STRING),
     /** Of 64 bits, also as text. */
-    INTEGER("integer", "start stop end index offset rank ttl ttl_ms ttl_secs expire_at expire_at_ms"),
+    INTEGER(JsonType.INTEGER),
     /** An integer that sets the length of a result. */
-    COUNT("integer", "count limit"),
+    COUNT(JsonType.INTEGER),
     /** Also as text, which can be {@code inf} or {@code -inf}, and begin with {@code (} for an excluded bound. */
-    NUMBER("any", "score increment min max radius center_lon center_lat"),
+    NUMBER(ANY),
     /** Numbers, and perhaps a unit of length. */
-    NUMBERS("array", "weights from_lonlat by_radius by_box"),
+    NUMBERS(arrayOf(ANY)),
     /** True becomes its name. */
-    FLAG("boolean", "nx xx gt lt ch"),
+    FLAG(BOOLEAN),
     /** One of some words, in any case. True stands for the first and false for the second. */
-    WORD("string", ""),
+    WORD(STRING),
     /** An object, or a list of {@code {field, value}}. */
-    PAIRS("any", ""),
+    PAIRS(anyOf(mapOf(ANY), arrayOf(ANY))),
     /** A list of {@code {member, score}}, or of members whose scores are in the field {@code scores}. */
-    SCORED("array", ""),
+    SCORED(arrayOf(ANY)),
     /** A list of {@code {member, lon, lat}}. */
-    LOCATIONS("array", "locations"),
+    LOCATIONS(arrayOf(mapOf(ANY))),
     /** A list of {@code {operation, offset, width, signed, value, increment, overflow}}. */
-    OPERATIONS("array", "operations");
+    OPERATIONS(arrayOf(mapOf(ANY)));
 
-    private static final Map<String, FieldType> USUAL = new HashMap<>();
+    private final JsonType json;
 
-    static {
-        for (FieldType type : values()) {
-            List.of(type.names.split(" ", -1)).forEach(name -> USUAL.put(name, type));
-        }
-    }
-
-    private final String json;
-    private final String names;
-
-    FieldType(String json, String names) {
+    FieldType(JsonType json) {
         this.json = json;
-        this.names = names;
     }
 
-    static FieldType usualOf(String name) {
-        FieldType type = USUAL.get(name);
-        if (type == null) {
-            throw new IllegalArgumentException("the field needs a type: " + name);
-        }
-        return type;
-    }
-
-    /** Its type in JSON Schema, or "any". */
-    public String json() {
-        return json;
+    Argument named(String name, String description) {
+        return new Argument(Field.field(name, json, description), this, List.of(name), "");
     }
 }

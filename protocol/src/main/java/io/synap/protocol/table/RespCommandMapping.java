@@ -1,19 +1,28 @@
 package io.synap.protocol.table;
 
-import java.util.ArrayDeque;
+import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.FieldSource;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Route;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Queue;
+import java.util.stream.Stream;
 
 /**
  * A named command that is executed as commands of the Redis protocol. Immutable.
  *
- * @param steps the arguments of each of these commands
+ * @param names its name, and then its aliases
+ * @param steps the arguments of each of these commands. The last one that is not optional gives the reply
  */
-public record RespCommandMapping(String name, List<List<Part>> steps, List<Result> results) {
+public record RespCommandMapping(
+        List<String> names, List<List<Part>> steps, List<Result> results, List<Endpoint> endpoints) {
+    /** The timeout of a blocking command, which takes {@code wait_ms} in its place. */
+    static final Word TIMEOUT = new Word("0");
+
     /** Some arguments. */
     public sealed interface Part {}
 
@@ -29,20 +38,162 @@ public record RespCommandMapping(String name, List<List<Part>> steps, List<Resul
     /**
      * A field of the payload.
      *
-     * @param names its name, and others under which it is accepted
-     * @param words what a {@link FieldType#WORD} can be
+     * @param names its name, and then its aliases
      * @param otherwise its default; empty for none
-     * @param required whether every payload has it
      */
-    public record Field(List<String> names, FieldType type, List<String> words, String otherwise, boolean required)
-            implements Part {
+    public record Argument(Field field, FieldType type, List<String> names, String otherwise) implements Part {
+        Argument orElse(String value) {
+            return new Argument(field.optional(), type, names, value);
+        }
+
+        Argument oneOf(String... words) {
+            return new Argument(field.oneOf(words), type, names, otherwise);
+        }
+
+        Argument alias(String other) {
+            return new Argument(field, type, List.of(name(), other), otherwise);
+        }
+
         public String name() {
-            return names.getFirst();
+            return field.name();
+        }
+
+        public boolean required() {
+            return field.required() && type != FieldType.FLAG;
+        }
+
+        /** What a {@link FieldType#WORD} can be. */
+        public List<String> words() {
+            return field.type() instanceof JsonType.Choice choice ? choice.values() : List.of();
+        }
+
+        /** The field, and those that can stand beside it or in its place. */
+        private FieldSource forms() {
+            FieldSource all = required() ? field : field.optional();
+            if (names.size() > 1) {
+                all = FieldSchema.optional(
+                        all,
+                        type == FieldType.WORD
+                                ? Field.flag(
+                                        names.getLast(),
+                                        "The same as " + field + ": true for " + words().getFirst() + ".")
+                                : field.named(names.getLast()));
+            }
+            if (type == FieldType.VALUE && name().equals("value")) {
+                return FieldSchema.optional(
+                        all, Field.string("value_base64", "The value as base64, in place of value."));
+            }
+            return type == FieldType.SCORED
+                    ? FieldSchema.optional(all, Field.array("scores", JsonType.ANY, "The score of each member."))
+                    : all;
         }
     }
 
-    /** @param element the index of the reply's element that it shows; -1 for the whole reply */
-    public record Result(String name, RespReplyConversion form, int element) {}
+    /**
+     * A member of the result, or without a name the whole result.
+     *
+     * @param element the index of the reply's element that it shows; -1 for the whole reply
+     */
+    public record Result(Field field, RespReplyConversion form, int element) {
+        Result as(JsonType type) {
+            return new Result(field.as(type), form, element);
+        }
+
+        Result from(int index) {
+            return new Result(field, form, index);
+        }
+
+        public String name() {
+            return field.name();
+        }
+
+        private FieldSource forms() {
+            if (name().isEmpty()) {
+                return FieldSchema.ofValue(field.type(), field.description());
+            }
+            return switch (form) {
+                case SUM -> withSibling("_text", JsonType.STRING, "The sum as text, if it is too large for a double.");
+                case OBJECT, ASKED ->
+                    withSibling(
+                            "_base64",
+                            field.type(),
+                            "The values of the fields that are not UTF-8, by the base64 of the fields.");
+                default -> field;
+            };
+        }
+
+        private FieldSchema withSibling(String suffix, JsonType type, String description) {
+            return FieldSchema.of(field, new Field(name() + suffix, type, description, false));
+        }
+    }
+
+    /** A route, and the mapping with that route's result. */
+    public record Endpoint(Route route, RespCommandMapping mapping) {}
+
+    static RespCommandMapping mapping(String name, String redisName, Part... arguments) {
+        List<Part> step = new ArrayList<>(List.of(arguments));
+        step.addFirst(new Word(redisName));
+        return new RespCommandMapping(List.of(name), List.of(List.copyOf(step)), List.of(), List.of());
+    }
+
+    static Part word(String text) {
+        return new Word(text);
+    }
+
+    static Part lengthOf(Argument list) {
+        return new Length(list.name());
+    }
+
+    static Part ifGiven(Part... parts) {
+        return new Group(Stream.of(parts)
+                .map(part -> part instanceof Argument each ? each.orElse(each.otherwise()) : part)
+                .toList());
+    }
+
+    /** Repeats an argument in the result. */
+    static Result echo(Argument argument) {
+        return argument.type() == FieldType.KEY
+                ? RespReplyConversion.GIVEN.named(
+                        argument.name(), "The key; an object with value_base64 if it is not UTF-8.")
+                : new Result(argument.field(), RespReplyConversion.GIVEN, -1);
+    }
+
+    RespCommandMapping alias(String other) {
+        return new RespCommandMapping(plus(names, other), steps, results, endpoints);
+    }
+
+    /** A further command, executed atomically with the first. */
+    RespCommandMapping then(Part... step) {
+        return new RespCommandMapping(names, plus(steps, List.of(step)), results, endpoints);
+    }
+
+    RespCommandMapping answers(Result... members) {
+        return new RespCommandMapping(names, steps, List.of(members), endpoints);
+    }
+
+    /** Adds a route, with a result of its own if one is given. It follows {@link #answers}. */
+    RespCommandMapping at(Route route, Result... members) {
+        RespCommandMapping own = members.length == 0 ? this : answers(members);
+        Route described = members.length == 0 ? route : route.answers(own.response());
+        if (route.body() == Route.Body.NONE) {
+            // A query has no lists.
+            described = described.query(request()
+                    .without(field -> field.type() instanceof JsonType.ArrayOf
+                            || route.template().contains("{" + field.name() + "}")));
+        }
+        return new RespCommandMapping(names, steps, results, plus(endpoints, new Endpoint(described, own)));
+    }
+
+    /** One mapping for each of its names. The first has the routes. */
+    Stream<RespCommandMapping> perName() {
+        return names.stream()
+                .map(each -> new RespCommandMapping(
+                        List.of(each), steps, results, each.equals(name()) ? endpoints : List.of()));
+    }
+
+    public String name() {
+        return names.getFirst();
+    }
 
     /** The name of its first command in the Redis protocol. */
     public String redisName() {
@@ -50,15 +201,26 @@ public record RespCommandMapping(String name, List<List<Part>> steps, List<Resul
     }
 
     /** The fields of its payload, in the order of the arguments. */
-    public List<Field> fields() {
-        Map<String, Field> fields = new LinkedHashMap<>();
+    public List<Argument> fields() {
+        Map<String, Argument> fields = new LinkedHashMap<>();
         steps.forEach(step -> collect(step, fields));
         return List.copyOf(fields.values());
     }
 
-    private static void collect(List<Part> parts, Map<String, Field> fields) {
+    public FieldSchema request() {
+        FieldSchema all = FieldSchema.of(fields().stream().map(Argument::forms).toArray(FieldSource[]::new));
+        boolean blocks =
+                steps.getFirst().getLast() instanceof Word last && last.text().equals(TIMEOUT.text());
+        return blocks ? all.and(CommonFields.WAIT_MS.optional()) : all;
+    }
+
+    public FieldSchema response() {
+        return FieldSchema.of(results.stream().map(Result::forms).toArray(FieldSource[]::new));
+    }
+
+    private static void collect(List<Part> parts, Map<String, Argument> fields) {
         for (Part part : parts) {
-            if (part instanceof Field field) {
+            if (part instanceof Argument field) {
                 fields.putIfAbsent(field.name(), field);
             } else if (part instanceof Group group) {
                 collect(group.parts(), fields);
@@ -66,66 +228,9 @@ public record RespCommandMapping(String name, List<List<Part>> steps, List<Resul
         }
     }
 
-    /** Reads rows as {@link RespCommandMappings} describes them. */
-    static List<RespCommandMapping> parse(String table) {
-        List<RespCommandMapping> rows = new ArrayList<>();
-        for (String line : split(table, "\n")) {
-            List<String> columns = split(line, "\\|");
-            List<List<Part>> steps = new ArrayList<>();
-            for (String step : split(columns.get(1), ";")) {
-                steps.add(parts(new ArrayDeque<>(split(step.replace("[", "[ ").replace("]", " ]"), " ")), true));
-            }
-            List<Result> results = results(columns.get(2));
-            for (String name : split(columns.getFirst(), " ")) {
-                rows.add(new RespCommandMapping(name, List.copyOf(steps), results));
-            }
-        }
-        return List.copyOf(rows);
-    }
-
-    /** Reads the fields of a result. */
-    public static List<Result> results(String text) {
-        List<Result> results = new ArrayList<>();
-        for (String each : split(text, " ")) {
-            String[] named = each.split(":", 2);
-            String[] form = (named.length == 1 ? "given" : named[1]).split("@", 2);
-            int element = form.length == 1 ? -1 : Integer.parseInt(form[1]);
-            results.add(new Result(named[0], RespReplyConversion.valueOf(form[0].toUpperCase(Locale.ROOT)), element));
-        }
-        return List.copyOf(results);
-    }
-
-    private static List<Part> parts(Queue<String> words, boolean required) {
-        List<Part> parts = new ArrayList<>();
-        for (String word = words.poll(); word != null && !word.equals("]"); word = words.poll()) {
-            if (word.equals("[")) {
-                parts.add(new Group(parts(words, false)));
-            } else if (word.startsWith("#")) {
-                parts.add(new Length(word.substring(1)));
-            } else {
-                parts.add(Character.isLowerCase(word.charAt(0)) ? field(word, required) : new Word(word));
-            }
-        }
-        return List.copyOf(parts);
-    }
-
-    private static Field field(String text, boolean required) {
-        String[] defaulted = text.split("=", 2);
-        String[] chosen = defaulted[0].replace(")", "").split("\\(", 2);
-        String[] typed = chosen[0].split(":", 2);
-        List<String> names = split(typed[0], "/");
-        List<String> words = chosen.length == 1 ? List.of() : split(chosen[1], ",");
-        FieldType type = FieldType.WORD;
-        if (words.isEmpty()) {
-            type = typed.length == 1
-                    ? FieldType.usualOf(names.getFirst())
-                    : FieldType.valueOf(typed[1].toUpperCase(Locale.ROOT));
-        }
-        String otherwise = defaulted.length == 1 ? "" : defaulted[1];
-        return new Field(names, type, words, otherwise, required && otherwise.isEmpty() && type != FieldType.FLAG);
-    }
-
-    private static List<String> split(String text, String separator) {
-        return List.of(text.strip().split(separator, -1));
+    private static <T> List<T> plus(List<T> list, T last) {
+        List<T> all = new ArrayList<>(list);
+        all.add(last);
+        return List.copyOf(all);
     }
 }

@@ -1,54 +1,67 @@
 package io.synap.protocol.table;
 
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.BOOLEAN;
+import static io.synap.protocol.command.JsonType.NULL;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.arrayOf;
+import static io.synap.protocol.command.JsonType.mapOf;
+
+import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.table.RespCommandMapping.Result;
+
 /** How a reply of the Redis protocol becomes a field of a result. */
+@SuppressWarnings("ImmutableEnumChecker") // JsonType is immutable
 public enum RespReplyConversion {
     /** Not the reply, but the field of the payload with the same name. */
-    GIVEN("any"),
+    GIVEN(ANY),
     /** Always true. */
-    TRUE("boolean"),
+    TRUE(BOOLEAN),
     /** Whether it is not null. */
-    FOUND("boolean"),
+    FOUND(BOOLEAN),
     /** Whether it is not 0. */
-    FLAG("boolean"),
-    FLAGS("array"),
-    INTEGER("integer"),
+    FLAG(BOOLEAN),
+    FLAGS(arrayOf(BOOLEAN)),
+    INTEGER(JsonType.INTEGER),
     /** An integer, and its text in {@code NAME_text} if a double cannot hold it. */
-    SUM("integer"),
+    SUM(JsonType.INTEGER),
     /** An integer; null if there is none, or it is negative. */
-    POSITION("any"),
+    POSITION(anyOf(JsonType.INTEGER, NULL)),
     /** A number, "inf", "-inf" or null. */
-    NUMBER("any"),
+    NUMBER(ANY),
     /** The reply as it is. */
-    VALUE("any"),
+    VALUE(ANY),
     /** As {@link #VALUE}, but null is an empty list. */
-    VALUES("array"),
+    VALUES(arrayOf(ANY)),
     /** The number of its elements or pairs. */
-    SIZE("integer"),
+    SIZE(JsonType.INTEGER),
     /** The pairs as an object. Those whose names are not UTF-8 are in {@code NAME_base64}. */
-    OBJECT("object"),
+    OBJECT(mapOf(ANY)),
     /** As {@link #OBJECT}, with the names in the payload's {@code fields}. */
-    ASKED("object"),
+    ASKED(mapOf(ANY)),
     /** A list of {@code {field, value}}. */
-    PAIRS("array"),
+    PAIRS(arrayOf(ANY)),
     /** A list of {@code {member, score}}. */
-    SCORED("array"),
+    SCORED(arrayOf(ANY)),
     /** {@code {limit, cursor}}; the cursor is null after the last page. */
-    PAGE("object"),
+    PAGE(CommonFields.PAGE),
     /** A list of {@code {lon, lat}} or null. */
-    POINTS("array"),
+    POINTS(arrayOf(ANY)),
     /** A list of {@code {member, distance, hash, coord}}. */
-    PLACES("array"),
+    PLACES(arrayOf(ANY)),
     /** The SHA-1 of the payload's {@code script}. */
-    DIGEST("string");
+    DIGEST(STRING);
 
-    private final String json;
+    private final JsonType json;
 
-    RespReplyConversion(String json) {
+    RespReplyConversion(JsonType json) {
         this.json = json;
     }
 
-    /** Its type in JSON Schema, or "any". */
-    public String json() {
-        return json;
+    Result named(String name, String description) {
+        return new Result(Field.field(name, json, description), this, -1);
     }
 }

@@ -2,23 +2,18 @@ package io.synap.server.core.account;
 
 import io.synap.server.core.dispatch.CommandRegistry;
 
-/** Registers the account handlers of one event loop. Confined to it. */
+/** Registers the account handlers of one event loop. Stateless. */
 public final class AccountHandlers {
-    private final LoginHandlers logins;
-    private final UserHandlers users;
+    private AccountHandlers() {}
 
-    /** Adds all commands to the registry. */
-    public AccountHandlers(AccountAuthenticator accounts, CommandRegistry commands) {
-        logins = new LoginHandlers(accounts, commands);
-        users = new UserHandlers(accounts, commands);
+    public static void register(AccountAuthenticator accounts, CommandRegistry commands) {
+        LoginHandlers logins = new LoginHandlers(accounts, commands);
+        UserHandlers users = new UserHandlers(accounts, commands);
         var _ = new ApiKeyHandlers(accounts, commands);
-    }
-
-    public LoginHandlers logins() {
-        return logins;
-    }
-
-    public UserHandlers users() {
-        return users;
+        commands.add(AccountDescriptors.PASSWORD_ROUTE, logins::changePasswordOf)
+                .add(AccountDescriptors.ENABLE_ROUTE, users::enable)
+                .add(AccountDescriptors.DISABLE_ROUTE, users::disable)
+                .add(AccountDescriptors.ADD_ROLE_ROUTE, users::addRole)
+                .add(AccountDescriptors.REMOVE_ROLE_ROUTE, users::takeRole);
     }
 }

@@ -35,15 +35,15 @@ public final class ApiKeyHandlers {
     private void create(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
         JsonObjectReader fields = call.payload();
-        String named = fields.textOrNull("username");
+        String named = fields.textOrNull(AccountFields.USERNAME);
         String owner = named == null ? caller.account() : named;
         caller.requireOwn(owner);
         NewKey wanted = new NewKey(
-                fields.text("name"),
+                fields.text(AccountFields.NAME),
                 owner,
                 permissions(fields),
-                fields.has("allowed_ips")
-                        ? fields.texts("allowed_ips", NETWORKS_MAX).stream()
+                fields.has(AccountFields.ALLOWED_IPS)
+                        ? fields.texts(AccountFields.ALLOWED_IPS, NETWORKS_MAX).stream()
                                 .map(CidrRange::of)
                                 .toList()
                         : List.of(),
@@ -55,8 +55,8 @@ public final class ApiKeyHandlers {
 
     /** The limits of the key. An empty list is refused, because it would not limit the key at all. */
     private static List<PermissionGrant> permissions(JsonObjectReader fields) {
-        List<PermissionGrant> grants = GrantListJson.read(fields, "permissions");
-        if (grants.isEmpty() && fields.has("permissions")) {
+        List<PermissionGrant> grants = GrantListJson.read(fields, AccountFields.PERMISSIONS.name());
+        if (grants.isEmpty() && fields.has(AccountFields.PERMISSIONS)) {
             throw JsonObjectReader.invalid(
                     "'permissions' is empty; omit it for a key that may do what its owner may do");
         }
@@ -65,10 +65,10 @@ public final class ApiKeyHandlers {
 
     /** In seconds; 0 if the key does not expire. */
     private static long lifetime(JsonObjectReader fields) {
-        if (!fields.has("expires_in_seconds")) {
+        if (!fields.has(AccountFields.EXPIRES_IN_SECONDS)) {
             return 0;
         }
-        long seconds = fields.integer("expires_in_seconds");
+        long seconds = fields.integer(AccountFields.EXPIRES_IN_SECONDS);
         if (seconds < 1 || seconds > SECONDS_MAX) {
             throw JsonObjectReader.invalid("'expires_in_seconds' must be from 1 to " + SECONDS_MAX);
         }

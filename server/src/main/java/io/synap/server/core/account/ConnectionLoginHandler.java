@@ -31,15 +31,15 @@ public final class ConnectionLoginHandler {
         SubscriberSession session = call.live();
         ConnectionAuthState client = session.client();
         JsonObjectReader fields = call.payload();
-        String token = fields.textOrNull("token");
+        String token = fields.textOrNull(AccountFields.TOKEN);
         ClientIdentity guest = authenticator.guest();
         if (guest.isValid()) {
             identified(call, session, guest);
         } else if (token != null) {
             identified(call, session, authenticator.bearer(token, client.host()));
         } else {
-            String user = fields.text("user");
-            String password = fields.text("password");
+            String user = fields.text(AccountFields.USER);
+            String password = fields.text(AccountFields.AUTH_PASSWORD);
             ClientIdentity known = authenticator.cachedLogin(user, password, client.host());
             if (known != null) {
                 identified(call, session, known);

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Handlers for login, tokens and the client's own account. Confined to one event loop. */
-public final class LoginHandlers {
+final class LoginHandlers {
     private final AccountAuthenticator accounts;
     private final AccountWriter changes;
 
@@ -24,10 +24,10 @@ public final class LoginHandlers {
 
     private void login(CommandCall call) {
         JsonObjectReader fields = call.payload();
-        String name = fields.text("username");
+        String name = fields.text(AccountFields.USERNAME);
         long seconds = seconds(fields);
         String host = call.clientAddress();
-        call.await(accounts.login(name, fields.text("password"), host), client -> {
+        call.await(accounts.login(name, fields.text(AccountFields.PASSWORD), host), client -> {
             String token = accounts.newSession(client, host, seconds);
             Map<String, Object> answer = token(token, seconds);
             answer.put("message", "Login successful");
@@ -37,7 +37,9 @@ public final class LoginHandlers {
     }
 
     private long seconds(JsonObjectReader fields) {
-        return fields.has("expires_in_seconds") ? fields.integer("expires_in_seconds") : accounts.tokenSeconds();
+        return fields.has(AccountFields.EXPIRES_IN_SECONDS)
+                ? fields.integer(AccountFields.EXPIRES_IN_SECONDS)
+                : accounts.tokenSeconds();
     }
 
     private static Map<String, Object> token(String token, long seconds) {
@@ -63,7 +65,7 @@ public final class LoginHandlers {
 
     private void changePassword(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
-        String name = call.payload().textOrNull("username");
+        String name = call.payload().textOrNull(AccountFields.USERNAME);
         changePassword(caller, name == null ? caller.account() : name);
     }
 
@@ -77,8 +79,8 @@ public final class LoginHandlers {
     private void changePassword(AccountCallContext caller, String name) {
         caller.requireOwn(name);
         JsonObjectReader fields = caller.call().payload();
-        String password = fields.text("new_password");
-        String present = fields.textOrNull("old_password");
+        String password = fields.text(AccountFields.NEW_PASSWORD);
+        String present = fields.textOrNull(AccountFields.OLD_PASSWORD);
         if (present == null && name.equals(caller.account())) {
             throw JsonObjectReader.invalid("field 'old_password' is missing: it must be the present password");
         }
@@ -96,8 +98,8 @@ public final class LoginHandlers {
         String token = accounts.newToken(
                 call.identity(),
                 call.clientAddress(),
-                fields.text("username"),
-                GrantListJson.read(fields, "permissions"),
+                fields.text(AccountFields.USERNAME),
+                GrantListJson.read(fields, AccountFields.PERMISSIONS.name()),
                 seconds);
         call.out().any(token(token, seconds));
     }

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /** Handlers for user and role commands. Confined to one event loop. */
-public final class UserHandlers {
+final class UserHandlers {
     private static final int ROLES_MAX = 1_000;
     private static final String USERNAME = "username";
     private static final String ROLES = "roles";
@@ -41,9 +41,9 @@ public final class UserHandlers {
         AccountCallContext caller = new AccountCallContext(call);
         JsonObjectReader fields = call.payload();
         String name = fields.text(USERNAME);
-        String password = fields.textOrNull("password");
+        String password = fields.textOrNull(AccountFields.PASSWORD);
         List<String> roles = new ArrayList<>(roles(fields));
-        if (fields.flag("is_admin") && !roles.contains(UserRole.ADMIN)) {
+        if (fields.flag(AccountFields.IS_ADMIN) && !roles.contains(UserRole.ADMIN)) {
             roles.add(UserRole.ADMIN);
         }
         List<PermissionGrant> grants = GrantListJson.read(fields, PERMISSIONS);
@@ -97,11 +97,11 @@ public final class UserHandlers {
         AccountCallContext caller = new AccountCallContext(call);
         JsonObjectReader fields = call.payload();
         String name = caller.name(0, USERNAME);
-        if (fields.has("enabled")) {
+        if (fields.has(AccountFields.ENABLED)) {
             if (fields.has(ROLES) || fields.has(PERMISSIONS)) {
                 throw JsonObjectReader.invalid("'enabled' is changed alone");
             }
-            setEnabled(caller, name, fields.flag("enabled"));
+            setEnabled(caller, name, fields.flag(AccountFields.ENABLED));
             return;
         }
         List<String> roles = roles(fields);
@@ -138,7 +138,7 @@ public final class UserHandlers {
 
     /** Gives the user in the path one more role. */
     public void addRole(CommandCall call) {
-        changeRole(call, call.payload().text("role"), true);
+        changeRole(call, call.payload().text(AccountFields.ROLE), true);
     }
 
     /** Takes the role in the path from the user in the path. */

@@ -41,14 +41,14 @@ final class ClusterHandlers {
 
     /** Transfers the leadership. */
     private void drain(CommandCall call) {
-        String member = call.payload().textOrNull("node");
-        String successor = call.payload().textOrNull("to");
+        String member = call.payload().textOrNull(AdminFields.NODE);
+        String successor = call.payload().textOrNull(AdminFields.TO);
         answer(call, admin.cluster().drain(member, successor, call.clientId()));
     }
 
     /** Removes a member. */
     private void remove(CommandCall call) {
-        String member = call.payload().text("node");
+        String member = call.payload().text(AdminFields.NODE);
         answer(call, admin.cluster().remove(member, call.clientId()));
     }
 
@@ -62,7 +62,7 @@ final class ClusterHandlers {
     }
 
     private void addGroup(CommandCall call) {
-        String members = call.payload().text("nodes");
+        String members = call.payload().text(AdminFields.NODES);
         call.await(
                 admin.cluster().addGroup(members),
                 number -> call.out().beginObject().name("group").number(number).endObject());
@@ -83,8 +83,8 @@ final class ClusterHandlers {
     private void takeOver(CommandCall call) {
         int group = small(call, "group");
         List<Integer> lost = new ArrayList<>();
-        if (call.payload().find("lost") != null) {
-            call.payload().array("lost", HashSlots.SHARDS).forEach(each -> lost.add(each.asInt()));
+        if (call.payload().find(AdminFields.LOST) != null) {
+            call.payload().array(AdminFields.LOST, HashSlots.SHARDS).forEach(each -> lost.add(each.asInt()));
         }
         call.await(
                 admin.cluster().takeOver(group, lost),

@@ -34,33 +34,35 @@ public final class PerformanceHandlers {
                 .add("performance.delete_metric", this::delete);
     }
 
-    public PerformanceMonitor monitor() {
-        return monitor;
-    }
-
     private static void answer(CommandCall call, CompletionStage<Map<String, Object>> result) {
         call.await(result, value -> call.out().any(value));
     }
 
     private static @Nullable String operation(CommandCall call) {
-        return call.arguments().textOrNull("operation");
+        return call.arguments().textOrNull(PerformanceFields.OPERATION);
     }
 
     private void setBaseline(CommandCall call) {
         JsonObjectReader given = call.payload();
-        answer(call, monitor.setBaseline(given.text("operation"), number("mean_ms", given.any("mean_ms"))));
+        answer(
+                call,
+                monitor.setBaseline(
+                        given.text(PerformanceFields.OPERATION),
+                        number("mean_ms", given.any(PerformanceFields.MEAN_MS))));
     }
 
     private void record(CommandCall call) {
         JsonObjectReader given = call.payload();
         String name = name(call);
-        String type = given.text("type");
+        String type = given.text(PerformanceFields.TYPE);
         HistogramSnapshot series = monitor.custom()
                 .record(new CustomMetrics.Change(
                         name,
                         type,
-                        Objects.requireNonNullElse(given.textOrNull("help"), ""),
-                        given.has("buckets") ? numbers(given, "buckets", CustomMetrics.BUCKETS_MAX) : List.of(),
+                        Objects.requireNonNullElse(given.textOrNull(PerformanceFields.HELP), ""),
+                        given.has(PerformanceFields.BUCKETS)
+                                ? numbers(given, PerformanceFields.BUCKETS.name(), CustomMetrics.BUCKETS_MAX)
+                                : List.of(),
                         labels(given),
                         values(given, type)));
         ResultEncoder out =
@@ -72,20 +74,22 @@ public final class PerformanceHandlers {
     }
 
     private static List<Double> values(JsonObjectReader given, String type) {
-        if (given.has("values")) {
-            if (given.has("value")) {
+        if (given.has(PerformanceFields.VALUES)) {
+            if (given.has(PerformanceFields.VALUE)) {
                 throw JsonObjectReader.invalid("give value or values, not both");
             }
-            return numbers(given, "values", CustomMetrics.VALUES_MAX);
+            return numbers(given, PerformanceFields.VALUES.name(), CustomMetrics.VALUES_MAX);
         }
         return List.of(
-                type.equals(CustomMetrics.COUNTER) && !given.has("value") ? 1 : number("value", given.any("value")));
+                type.equals(CustomMetrics.COUNTER) && !given.has(PerformanceFields.VALUE)
+                        ? 1
+                        : number("value", given.any(PerformanceFields.VALUE)));
     }
 
     private static Map<String, String> labels(JsonObjectReader given) {
         Map<String, String> labels = new HashMap<>();
-        if (given.has("labels")) {
-            JsonObjectReader object = given.object("labels");
+        if (given.has(PerformanceFields.LABELS)) {
+            JsonObjectReader object = given.object(PerformanceFields.LABELS);
             object.names().forEach(name -> labels.put(name, object.text(name)));
         }
         return labels;
@@ -112,7 +116,7 @@ public final class PerformanceHandlers {
 
     private static String name(CommandCall call) {
         NativeByteString name = new NativeByteString();
-        call.name(0, name, "name");
+        call.name(0, name, PerformanceFields.METRIC_NAME.name());
         return NameFormatter.of(name.toArray());
     }
 }

@@ -93,7 +93,7 @@ final class ReplicationHandlers {
     private void follow(CommandCall call) {
         JsonObjectReader given = call.payload();
         call.await(
-                replication.follow(given.text("address"), given.flag("replace")),
+                replication.follow(given.text(AdminFields.ADDRESS), given.flag(AdminFields.REPLACE)),
                 changed -> changed(call, ReplicationRole.REPLICA, changed));
     }
 

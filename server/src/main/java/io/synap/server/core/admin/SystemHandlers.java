@@ -36,13 +36,9 @@ public final class SystemHandlers {
         new ClusterHandlers(admin).register(registry);
     }
 
-    public ServerAdmin admin() {
-        return admin;
-    }
-
     /** Answers the server's description, or one section of it. */
-    public void info(CommandCall call) {
-        String section = call.arguments().textOrNull("section");
+    private void info(CommandCall call) {
+        String section = call.arguments().textOrNull(AdminFields.SECTION);
         Map<String, Object> info = admin.info(section == null ? "" : section);
         if (info.isEmpty()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there is no section '" + section + "'");
@@ -51,36 +47,36 @@ public final class SystemHandlers {
     }
 
     /** Lists the connections of all transports. */
-    public void clients(CommandCall call) {
+    private void clients(CommandCall call) {
         ClientListWriter.begin(call.out());
         call.defer(new ClientListWriter(clients, admin));
     }
 
     /** Disconnects the client of any transport that has the id. */
-    public void disconnect(CommandCall call) {
-        if (!clients.disconnect(call.number(0, "id"))) {
+    private void disconnect(CommandCall call) {
+        if (!clients.disconnect(call.number(0, AdminFields.ID.name()))) {
             throw new SynapException(ErrorCode.CLIENT_NOT_FOUND);
         }
         call.out().beginObject().name("disconnected").flag(true).endObject();
     }
 
     /** Lists the settings in force, and where they come from. */
-    public void settings(CommandCall call) {
+    private void settings(CommandCall call) {
         List<Map<String, Object>> all = admin.settings();
         write(call.out(), all);
     }
 
     /** Reads the configuration file again. */
-    public void reload(CommandCall call) {
+    private void reload(CommandCall call) {
         call.await(admin.reloadSettings(), changes -> write(call.out(), changes));
     }
 
     private void change(CommandCall call) {
         NativeByteString name = new NativeByteString();
-        call.name(0, name, "name");
+        call.name(0, name, AdminFields.NAME.name());
         call.await(
                 admin.changeSetting(
-                        NameFormatter.of(name.toArray()), call.payload().text("value")),
+                        NameFormatter.of(name.toArray()), call.payload().text(AdminFields.SETTING_VALUE)),
                 _ -> call.out().beginObject().name("success").flag(true).endObject());
     }
 

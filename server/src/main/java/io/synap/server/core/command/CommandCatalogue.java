@@ -1,12 +1,11 @@
 package io.synap.server.core.command;
 
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.CommandTrait;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,28 +13,15 @@ import org.jspecify.annotations.Nullable;
  * {@link #ALL}: it stays the same while the process lives, for counters in plain arrays.
  */
 public final class CommandCatalogue {
-    public static final List<CommandSpec> ALL = CollectionCommandCatalogue.after(Stream.of(
-                            KeyCommandCatalogue.ALL,
-                            HashCommandCatalogue.ALL,
-                            SetCommandCatalogue.ALL,
-                            SortedSetCommandCatalogue.ALL,
-                            GeoCommandCatalogue.ALL,
-                            ListCommandCatalogue.ALL,
-                            BitmapCommandCatalogue.ALL,
-                            ScriptCommandCatalogue.ALL,
-                            StreamCommandCatalogue.ALL,
-                            TopicCommandCatalogue.ALL,
-                            QueueCommandCatalogue.ALL,
-                            PubSubCommandCatalogue.ALL,
-                            ServerCommandCatalogue.ALL,
-                            AccountCommandCatalogue.ALL,
-                            PerformanceCommandCatalogue.ALL,
-                            LogCommandCatalogue.ALL)
-                    .flatMap(List::stream)
-                    .toList())
-            .stream()
-            .map(spec -> DataReturningWrites.contains(spec) ? spec.with(CommandTrait.RETURNS_DATA) : spec)
-            .toList();
+    /** Lists the commands. It is loaded as a service, so that the core knows no feature and indexes can be constants. */
+    public interface Source {
+        List<CommandSpec> commands();
+    }
+
+    public static final List<CommandSpec> ALL = ServiceLoader.load(Source.class, Source.class.getClassLoader())
+            .findFirst()
+            .orElseThrow()
+            .commands();
 
     private static final Map<String, CommandSpec> BY_NAME =
             ALL.stream().collect(Collectors.toUnmodifiableMap(CommandSpec::name, Function.identity()));

@@ -2,30 +2,14 @@ package io.synap.server.core.command;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Decides which commands a follower forwards to the leader. Stateless. */
 public final class LeaderForwardingPolicy {
-    /** They carry other commands, which are not known yet, or are about accounts, which the leader knows first, or about custom metrics, which its rules read. */
-    private static final Set<String> OTHERS = Stream.concat(
-                    Stream.of(
-                            "server.call",
-                            "server.mcp",
-                            "server.connect",
-                            "performance.record_metric",
-                            "performance.list_metrics",
-                            "performance.delete_metric"),
-                    AccountCommandCatalogue.ALL.stream().map(CommandSpec::name))
-            .collect(Collectors.toUnmodifiableSet());
-
-    /** An operator needs them most while there is no leader. */
-    private static final Set<String> SIGN_IN = Set.of("auth.login", "auth.me");
 
     private LeaderForwardingPolicy() {}
 
@@ -38,7 +22,7 @@ public final class LeaderForwardingPolicy {
         if (leadership == null || !forwards(node, client) || !isAboutData(command)) {
             return false;
         }
-        if (isSignIn(command)) {
+        if (command.has(CommandTrait.SIGN_IN)) {
             return leadership.hasLeaderContact() || !client.allowsStaleReads();
         }
         if (client.isClusterAware() && command.redisName().equals("SCRIPT")) {
@@ -54,11 +38,6 @@ public final class LeaderForwardingPolicy {
         return !mayBeOlder;
     }
 
-    /** Whether a member that hears no leader answers it, if the client accepts stale reads. */
-    public static boolean isSignIn(CommandSpec command) {
-        return SIGN_IN.contains(command.name());
-    }
-
     /** Whether this node forwards those commands of a client that only the leader can execute. */
     public static boolean forwards(DataNode node, AccessControl.Client client) {
         return node.leadership() != null
@@ -70,6 +49,6 @@ public final class LeaderForwardingPolicy {
         return command.domain() != PermissionDomain.ADMIN
                 || command.family() == CommandFamily.LOGS
                 || command.writes()
-                || OTHERS.contains(command.name());
+                || command.has(CommandTrait.ON_LEADER);
     }
 }

@@ -28,7 +28,7 @@ public final class LogCommandCatalogue {
     /** The same for a stream of the windows of requests. */
     public static final String WINDOW_QUERY = RequestMetricFeed.ARGUMENTS + FieldSchema.FILTERS;
 
-    static final List<CommandSpec> ALL = Stream.concat(
+    public static final List<CommandSpec> ALL = Stream.concat(
                     DECLARED.stream().map(LogCommandCatalogue::spec),
                     Stream.of(
                             CommandSpec.read(

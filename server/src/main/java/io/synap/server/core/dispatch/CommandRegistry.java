@@ -1,6 +1,7 @@
 package io.synap.server.core.dispatch;
 
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.SpellingSuggester;
@@ -20,6 +21,7 @@ public final class CommandRegistry {
     public record Entry(CommandSpec spec, CommandHandler handler, CommandMetricsRecorder.Counter counter) {}
 
     private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<Route, CommandHandler> routeHandlers = new HashMap<>();
     private final CommandMetricsRecorder metrics;
 
     public CommandRegistry(CommandMetricsRecorder metrics) {
@@ -33,6 +35,18 @@ public final class CommandRegistry {
             throw new IllegalArgumentException("twice: " + name);
         }
         return this;
+    }
+
+    /** Sets the handler of a route whose arguments or result differ from those of its command. */
+    public CommandRegistry add(Route route, CommandHandler handler) {
+        routeHandlers.put(route, handler);
+        return this;
+    }
+
+    /** The route's own handler, or else that of its command. */
+    public CommandHandler handler(CommandSpec command, Route route) {
+        CommandHandler own = routeHandlers.get(route);
+        return own == null ? handler(command.name()) : own;
     }
 
     /** The handler of a command that is registered. */

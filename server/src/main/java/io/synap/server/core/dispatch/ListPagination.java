@@ -1,5 +1,6 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.protocol.command.CommonFields;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -24,7 +25,7 @@ public final class ListPagination {
     }
 
     public static int limit(RequestParameters arguments, int defaultLimit, CommandLimits limits) {
-        long limit = arguments.integer("limit", defaultLimit);
+        long limit = arguments.integer(CommonFields.LIMIT, defaultLimit);
         if (limit < 1) {
             throw JsonObjectReader.invalid("limit must be at least 1");
         }

@@ -2,6 +2,7 @@ package io.synap.server.core.dispatch;
 
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 
 /**
  * A path at which a client subscribes without sending a command. Its variable parts and its query are the arguments.
@@ -55,8 +56,7 @@ public record SubscriptionRoute(
         return events(command, template, FieldSchema.of(query), about, source);
     }
 
-    /** LEGACY */
-    public SubscriptionRoute published(String otherTemplate, String otherQuery) {
-        return published(otherTemplate, FieldSchema.of(otherQuery));
+    public Route route() {
+        return Route.get(template).about(about).inDialect(dialect).query(query);
     }
 }

@@ -3,6 +3,7 @@ package io.synap.server.core.value;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -308,5 +309,43 @@ public final class JsonObjectReader implements RequestParameters {
     /** A client's name for something, short enough for an error message. */
     public static String shorten(String name) {
         return name.length() <= 64 ? name : name.substring(0, 64) + "…";
+    }
+
+    // The same for declared fields.
+
+    public String text(Field field) {
+        return text(field.name());
+    }
+
+    public void text(Field field, NativeByteString target) {
+        text(field.name(), target);
+    }
+
+    public boolean textIfPresent(Field field, NativeByteString target) {
+        return textIfPresent(field.name(), target);
+    }
+
+    public List<String> texts(Field field, int countMax) {
+        return texts(field.name(), countMax);
+    }
+
+    public JsonNode any(Field field) {
+        return any(field.name());
+    }
+
+    public @Nullable JsonNode find(Field field) {
+        return find(field.name());
+    }
+
+    public JsonNode array(Field field, int countMax) {
+        return array(field.name(), countMax);
+    }
+
+    public JsonObjectReader object(Field field) {
+        return object(field.name());
+    }
+
+    public JsonObjectReader element(Field field, JsonNode element) {
+        return element(field.name(), element);
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.core.value;
 
+import io.synap.protocol.command.Field;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -45,4 +46,30 @@ public interface RequestParameters {
 
     /** A boolean; false if it is absent. */
     boolean flag(String name);
+
+    // The same for declared fields.
+
+    default boolean has(Field field) {
+        return has(field.name());
+    }
+
+    default boolean flag(Field field) {
+        return flag(field.name());
+    }
+
+    default long integer(Field field) {
+        return integer(field.name());
+    }
+
+    default long integer(Field field, long otherwise) {
+        return integer(field.name(), otherwise);
+    }
+
+    default @Nullable String textOrNull(Field field) {
+        return textOrNull(field.name());
+    }
+
+    default List<String> list(Field field, int countMax) {
+        return list(field.name(), countMax);
+    }
 }

@@ -31,12 +31,12 @@ final class ChangeFeedArguments {
     /** Reads families and patterns of names. */
     static ChangeFilter filter(CommandCall call) {
         Set<ChangedObjectType> families = EnumSet.noneOf(ChangedObjectType.class);
-        for (String name : texts(call.arguments(), "families", "family")) {
+        for (String name : texts(call.arguments(), ChangeFeedFields.FAMILIES.name(), ChangeFeedFields.FAMILY.name())) {
             families.add(family(name));
         }
         return new ChangeFilter(
                 families,
-                patterns(texts(call.arguments(), "match")),
+                patterns(texts(call.arguments(), ChangeFeedFields.MATCH.name())),
                 call.allowed().rights());
     }
 

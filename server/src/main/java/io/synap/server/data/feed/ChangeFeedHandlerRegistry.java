@@ -1,5 +1,7 @@
 package io.synap.server.data.feed;
 
+import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -40,8 +42,8 @@ public final class ChangeFeedHandlerRegistry {
 
     /** The paths that open a subscription without a command. */
     public List<SubscriptionRoute> livePaths() {
-        String feedQuery = "cursor?:string family?:string match?:string";
-        String keyQuery = "keys:string cursor?:string from_version?:integer";
+        FieldSchema feedQuery = ChangeFeedFields.FEED_QUERY;
+        FieldSchema keyQuery = ChangeFeedFields.WATCH_QUERY;
         String feedAbout = "Changes of all families, as they come.";
         String keyAbout = "Changes of the keys that match, with their values, as they come.";
         SubscriptionRoute watch = SubscriptionRoute.webSocket("kv.watch", "/ws/kv", keyQuery, keyAbout, keys);
@@ -56,16 +58,16 @@ public final class ChangeFeedHandlerRegistry {
 
     private void read(CommandCall call) {
         RequestParameters arguments = call.arguments();
-        long limit = arguments.integer("limit", Math.min(LIMIT_DEFAULT, limits.listMax()));
+        long limit = arguments.integer(CommonFields.LIMIT, Math.min(LIMIT_DEFAULT, limits.listMax()));
         if (limit < 1 || limit > limits.listMax()) {
             throw JsonObjectReader.invalid("'limit' must be 1 to " + limits.listMax());
         }
-        long wait = arguments.integer("wait_ms", 0);
+        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
         if (wait < 0) {
             throw JsonObjectReader.invalid("'wait_ms' is negative");
         }
         ChangeFilter filter = ChangeFeedArguments.filter(call);
-        @Nullable String cursor = arguments.textOrNull("cursor");
+        @Nullable String cursor = arguments.textOrNull(ChangeFeedFields.FEED_CURSOR);
         ChangeFeedPosition from = ChangeFeedArguments.position(feed, cursor);
         if (wait == 0 && (cursor == null || cursor.isEmpty())) {
             // There can be no change yet. Clients start in this way.

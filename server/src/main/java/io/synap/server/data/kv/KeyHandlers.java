@@ -52,7 +52,8 @@ final class KeyHandlers {
     /** Deletes a key; with {@code if_version} only if the key has that version. */
     private void delete(CommandCall call) {
         store.key(call);
-        long version = call.payload().has("if_version") ? call.payload().integer("if_version") : -1;
+        long version =
+                call.payload().has(KvFields.DEL_IF_VERSION) ? call.payload().integer(KvFields.DEL_IF_VERSION) : -1;
         ResultEncoder out = call.out().beginObject();
         out.name("deleted").flag(store.delete(version, false));
         ValueJson.key(out, store.key);
@@ -72,9 +73,9 @@ final class KeyHandlers {
 
     /** Counts the keys that exist and marks them as used. */
     private void touch(CommandCall call) {
-        Iterable<JsonNode> keys = call.payload().has("keys")
+        Iterable<JsonNode> keys = call.payload().has(KvFields.KEYS)
                 ? batches.keys(call)
-                : List.of(call.payload().any("key"));
+                : List.of(call.payload().any(KvFields.KEY));
         ResourceAccessFilter allowed = call.allowed();
         int count = 0;
         for (JsonNode key : keys) {
@@ -122,7 +123,7 @@ final class KeyHandlers {
     private void copy(CommandCall call) {
         store.source(call);
         store.destination(call);
-        replies.moved(call.out(), store.copy(call.payload().flag("replace")));
+        replies.moved(call.out(), store.copy(call.payload().flag(KvFields.REPLACE)));
     }
 
     private void usage(CommandCall call) {

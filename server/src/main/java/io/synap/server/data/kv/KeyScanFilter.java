@@ -1,5 +1,6 @@
 package io.synap.server.data.kv;
 
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.cluster.sharding.GroupRpcCodec;
@@ -26,7 +27,7 @@ final class KeyScanFilter {
     }
 
     static KeyScanFilter of(RequestParameters arguments) {
-        return new KeyScanFilter(arguments.textOrNull("pattern"), arguments.textOrNull("prefix"));
+        return new KeyScanFilter(arguments.textOrNull(KvFields.PATTERN), arguments.textOrNull(CommonFields.PREFIX));
     }
 
     boolean matches(long key, int length) {

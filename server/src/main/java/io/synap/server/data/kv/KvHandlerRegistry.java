@@ -4,14 +4,13 @@ import io.synap.engine.StorageEngine;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.transport.http.HttpRoutes;
 import java.util.random.RandomGenerator;
 
 /** Registers the key-value handlers. Confined to one event loop. */
 public final class KvHandlerRegistry {
     private final KvServiceAdapter store;
     private final KvReplyWriter replies;
-    private final SingleKeyRestHandlers key;
-    private final MultiKeyRestHandlers keys;
 
     /** Adds the commands to the registry. */
     public KvHandlerRegistry(
@@ -27,23 +26,11 @@ public final class KvHandlerRegistry {
         new KvHandlers(store, batches, replies).register(registry);
         new KeyHandlers(store, batches, replies).register(registry);
         new RateLimitHandlers(store).register(registry);
-        key = new SingleKeyRestHandlers(store, replies);
-        keys = new MultiKeyRestHandlers(store, batches, replies);
+        new SingleKeyRestHandlers(store, replies).register(registry);
+        new MultiKeyRestHandlers(store, batches, replies).register(registry);
     }
 
-    public KvServiceAdapter store() {
-        return store;
-    }
-
-    public KvReplyWriter replies() {
-        return replies;
-    }
-
-    public SingleKeyRestHandlers key() {
-        return key;
-    }
-
-    public MultiKeyRestHandlers keys() {
-        return keys;
+    public void register(HttpRoutes routes) {
+        new KvValueHttpHandlers(store, replies).register(routes);
     }
 }

@@ -3,6 +3,7 @@ package io.synap.server.data.kv;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -71,7 +72,7 @@ final class KvHandlers {
         store.key(call);
         ValueJson.read(fields, store.value);
         long now = store.now();
-        long expiry = TtlArgumentParser.readExpiry(fields.find("expiry"), now);
+        long expiry = TtlArgumentParser.readExpiry(fields.find(KvFields.EXPIRY), now);
         KvSetOptions options =
                 KvSetOptions.of(fields, now).with(condition).until(expiry).checked();
         if (options.returnsOld()) {
@@ -82,7 +83,7 @@ final class KvHandlers {
         ValueJson.key(out, store.key);
         out.name("written").flag(outcome.done()).name("version").number(outcome.version());
         NativeByteString old = store.old();
-        if (fields.flag("get") && old != null) {
+        if (fields.flag(KvFields.GET) && old != null) {
             out.name("old_value");
             ValueJson.natural(out, old.address(), old.length());
         }
@@ -92,10 +93,10 @@ final class KvHandlers {
     /** Returns the value as a string; with {@code version} an object with the value and its version. */
     private void get(CommandCall call) {
         store.key(call);
-        LargeValueBody.Form form = "bytes".equals(call.arguments().textOrNull("type"))
+        LargeValueBody.Form form = "bytes".equals(call.arguments().textOrNull(KvFields.TYPE))
                 ? LargeValueBody.Form.OCTETS
                 : LargeValueBody.Form.TEXT;
-        boolean versioned = call.arguments().flag("version");
+        boolean versioned = call.arguments().flag(KvFields.WITH_VERSION);
         boolean found = store.readString(entry -> {
             if (KeyValueEntry.isLarge(entry)) {
                 call.stream(
@@ -115,7 +116,7 @@ final class KvHandlers {
         store.key(call);
         JsonObjectReader payload = call.payload();
         // Some SDKs of the hivellm/synap-compatible API use the name 'delta'.
-        long amount = payload.integer(payload.has("amount") ? "amount" : "delta", 1);
+        long amount = payload.integer(payload.has(KvFields.AMOUNT) ? "amount" : "delta", 1);
         if (down && amount == Long.MIN_VALUE) {
             throw new SynapException(ErrorCode.OVERFLOW);
         }
@@ -125,7 +126,7 @@ final class KvHandlers {
 
     private void incrementFloat(CommandCall call) {
         store.key(call);
-        ValueJson.read(call.payload().any("amount"), store.value);
+        ValueJson.read(call.payload().any(KvFields.DECIMAL_AMOUNT), store.value);
         replies.decimalSum(call, store.incrementFloat());
     }
 
@@ -137,7 +138,7 @@ final class KvHandlers {
 
     private void setRange(CommandCall call) {
         store.key(call);
-        long offset = call.payload().integer("offset");
+        long offset = call.payload().integer(KvFields.OFFSET);
         ValueJson.read(call.payload(), store.value);
         KvReplyWriter.length(call, store.setRange(offset));
     }
@@ -151,7 +152,9 @@ final class KvHandlers {
     private void range(CommandCall call) {
         store.key(call);
         RequestParameters arguments = call.arguments();
-        @Nullable NativeByteString found = replies.range(arguments.integer("start"), arguments.integer("end"), part);
+        @Nullable
+        NativeByteString found =
+                replies.range(arguments.integer(KvFields.START), arguments.integer(KvFields.END), part);
         if (found == null || found.length() == 0) {
             call.absent("Key not found or range empty");
         } else {
@@ -175,7 +178,7 @@ final class KvHandlers {
     /** Returns the value and changes its deadline, or removes it with {@code persist}. */
     private void getAndExpire(CommandCall call) {
         long deadline = TtlArgumentParser.read(call.payload(), store.now());
-        boolean persist = call.payload().flag("persist");
+        boolean persist = call.payload().flag(KvFields.PERSIST);
         if (deadline != 0 && persist) {
             throw JsonObjectReader.invalid("'persist' and a deadline exclude each other");
         }
@@ -214,7 +217,7 @@ final class KvHandlers {
     private void scan(CommandCall call) {
         JsonObjectReader payload = call.payload();
         // Clients without support for cursors expect all keys in one page, so only the limit ends a page early.
-        list(call, payload.textOrNull("cursor"), batches.limit(payload));
+        list(call, payload.textOrNull(CommonFields.CURSOR), batches.limit(payload));
     }
 
     private void keys(CommandCall call) {

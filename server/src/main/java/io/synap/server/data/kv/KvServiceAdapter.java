@@ -63,7 +63,7 @@ public final class KvServiceAdapter {
     }
 
     void key(CommandCall call) {
-        call.key(key, "key");
+        call.key(key, KvFields.KEY.name());
         check(key);
     }
 
@@ -75,7 +75,7 @@ public final class KvServiceAdapter {
 
     /** Reads the first of two keys, which the hivellm/synap-compatible API names {@code source}. */
     void source(CommandCall call) {
-        call.key(key, "source", "key");
+        call.key(key, KvFields.SOURCE.name(), KvFields.KEY.name());
         check(key);
     }
 
@@ -89,12 +89,12 @@ public final class KvServiceAdapter {
     }
 
     void key(JsonObjectReader fields) {
-        fields.text("key", key);
+        fields.text(KvFields.KEY, key);
         check(key);
     }
 
     void destination(CommandCall call) {
-        call.payload().text("destination", destination);
+        call.payload().text(KvFields.DESTINATION, destination);
         check(destination);
         call.allowed().require(destination);
     }

@@ -22,20 +22,20 @@ public record KvSetOptions(int flags, long deadline, long version) {
     public static KvSetOptions of(RequestParameters arguments, long now) {
         long deadline = TtlArgumentParser.read(arguments, now);
         int flags = 0;
-        if (arguments.flag("nx")) {
+        if (arguments.flag(KvFields.NX)) {
             flags |= OperationFlags.IF_ABSENT;
         }
-        if (arguments.flag("xx")) {
+        if (arguments.flag(KvFields.XX)) {
             flags |= OperationFlags.IF_PRESENT;
         }
-        if (arguments.flag("keep_ttl") || arguments.flag("keepttl")) {
+        if (arguments.flag(KvFields.KEEP_TTL) || arguments.flag(KvFields.KEEPTTL)) {
             flags |= OperationFlags.KEEP_DEADLINE;
         }
-        if (arguments.flag("get")) {
+        if (arguments.flag(KvFields.GET)) {
             flags |= OperationFlags.RETURN_OLD;
         }
         KvSetOptions options = new KvSetOptions(flags, deadline, 0);
-        return arguments.has("if_version") ? options.ifVersion(arguments.integer("if_version")) : options;
+        return arguments.has(KvFields.IF_VERSION) ? options.ifVersion(arguments.integer(KvFields.IF_VERSION)) : options;
     }
 
     /** Whether the parameters contain an option. */

@@ -42,7 +42,7 @@ final class MultiKeyOperations {
 
     /** Returns the array {@code keys}, whose elements are strings or bytes. The client may use all of them. */
     JsonNode keys(CommandCall call) {
-        JsonNode keys = call.payload().array("keys", limits.batchMax());
+        JsonNode keys = call.payload().array(KvFields.KEYS, limits.batchMax());
         ResourceAccessFilter allowed = call.allowed();
         boolean servesAll = store.access().groups().servesAll();
         long shards = 0;
@@ -127,7 +127,7 @@ final class MultiKeyOperations {
         commands.beginSetAll();
         int count = 0;
         long bytes = 0;
-        JsonNode pairs = fields.find("pairs");
+        JsonNode pairs = fields.find(KvFields.PAIRS);
         if (pairs == null || pairs.isNull()) {
             bytes += add(fields);
             count = 1;
@@ -139,7 +139,7 @@ final class MultiKeyOperations {
                 count++;
             }
         } else {
-            for (JsonNode pair : fields.array("pairs", limits.batchMax())) {
+            for (JsonNode pair : fields.array(KvFields.PAIRS, limits.batchMax())) {
                 bytes += addPair(fields, pair);
                 count++;
             }
@@ -159,7 +159,7 @@ final class MultiKeyOperations {
 
     private long addPair(JsonObjectReader fields, JsonNode pair) {
         if (!pair.isArray()) {
-            return add(fields.element("pairs", pair));
+            return add(fields.element(KvFields.PAIRS, pair));
         }
         if (pair.size() != 2) {
             throw JsonObjectReader.invalid("a pair that is an array must be [key, value]");

@@ -3,9 +3,10 @@ package io.synap.server.data.kv;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.CommonFields;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
@@ -14,14 +15,10 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJson;
 
 /** Handles the commands on all keys and on several keys with the results of REST. Confined to one event loop. */
-public final class MultiKeyRestHandlers {
+final class MultiKeyRestHandlers {
 
     /** Maximum number of keys that one page visits, so that a page ends even if no key matches. */
     private static final long PAGE_VISITS_MAX = 100_000;
-
-    private static final FieldSchema PAIR =
-            FieldSchema.of("key:string value?:any value_base64?:string ttl?:integer ttl_ms?:integer"
-                    + " expire_at?:integer expire_at_ms?:integer at?:integer at_ms?:integer");
 
     private final KvServiceAdapter store;
     private final MultiKeyOperations batches;
@@ -33,18 +30,26 @@ public final class MultiKeyRestHandlers {
         this.replies = replies;
     }
 
+    void register(CommandRegistry registry) {
+        registry.add(KeyDescriptors.PAGE_ROUTE, this::page)
+                .add(KeyDescriptors.FLUSH_ROUTE, this::flush)
+                .add(KvValueDescriptors.MGET_ROUTE, this::get)
+                .add(KvValueDescriptors.MSET_ROUTE, this::set)
+                .add(KvValueDescriptors.MSETNX_ROUTE, this::setIfAbsent);
+    }
+
     /** Lists keys with the version and the length of each value. */
-    public void page(CommandCall call) {
+    private void page(CommandCall call) {
         RequestParameters arguments = call.arguments();
-        String pattern = arguments.textOrNull("pattern");
-        String prefix = arguments.textOrNull("prefix");
+        String pattern = arguments.textOrNull(KvFields.PATTERN);
+        String prefix = arguments.textOrNull(CommonFields.PREFIX);
         int limit = batches.limit(arguments);
         ResourceAccessFilter allowed = call.allowed();
         KeyScanPageWriter scan = new KeyScanPageWriter(
                 store.access(),
                 allowed,
                 new KeyScanFilter(pattern, prefix),
-                arguments.textOrNull("cursor"),
+                arguments.textOrNull(CommonFields.CURSOR),
                 limit,
                 PAGE_VISITS_MAX,
                 batches::describe,
@@ -61,14 +66,14 @@ public final class MultiKeyRestHandlers {
     }
 
     /** Deletes all keys if {@code confirm} is {@code all}. */
-    public void flush(CommandCall call) {
-        if (!"all".equals(call.arguments().textOrNull("confirm"))) {
+    private void flush(CommandCall call) {
+        if (!"all".equals(call.arguments().textOrNull(KvFields.CONFIRM))) {
             throw JsonObjectReader.invalid("this deletes all keys; confirm it with confirm=all");
         }
         replies.flush(call);
     }
 
-    public void get(CommandCall call) {
+    private void get(CommandCall call) {
         JsonNode keys = batches.keys(call);
         ResultEncoder out = ListPagination.begin(call);
         IncrementalReply reading = batches.reading(keys, this::writeFound);
@@ -89,13 +94,13 @@ public final class MultiKeyRestHandlers {
         }
     }
 
-    public void set(CommandCall call) {
+    private void set(CommandCall call) {
         int count = batches.set(call, pairs(call), false);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("count").number(count).endObject();
     }
 
-    public void setIfAbsent(CommandCall call) {
+    private void setIfAbsent(CommandCall call) {
         boolean done = batches.set(call, pairs(call), true) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();
     }
@@ -103,10 +108,10 @@ public final class MultiKeyRestHandlers {
     /** Returns the payload after a check of the fields in its pairs. */
     private static JsonObjectReader pairs(CommandCall call) {
         JsonObjectReader fields = call.payload();
-        if (fields.any("pairs") instanceof ArrayNode pairs) {
+        if (fields.any(KvFields.PAIRS) instanceof ArrayNode pairs) {
             for (JsonNode pair : pairs) {
                 if (pair.isObject()) {
-                    JsonObjectReader.of(pair).only(PAIR);
+                    JsonObjectReader.of(pair).only(KvFields.PAIR);
                 }
             }
         }

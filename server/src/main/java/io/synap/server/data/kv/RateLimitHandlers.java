@@ -22,10 +22,10 @@ final class RateLimitHandlers {
     private void take(CommandCall call) {
         store.key(call);
         JsonObjectReader payload = call.payload();
-        long rate = payload.integer("rate");
-        RateLimit limit =
-                RateLimit.of(payload.integer("burst", rate), rate, payload.integer("period_ms", PERIOD_MILLIS));
-        RateLimit.Taken taken = store.take(limit, payload.integer("quantity", 1));
+        long rate = payload.integer(KvFields.RATE);
+        RateLimit limit = RateLimit.of(
+                payload.integer(KvFields.BURST, rate), rate, payload.integer(KvFields.PERIOD_MS, PERIOD_MILLIS));
+        RateLimit.Taken taken = store.take(limit, payload.integer(KvFields.QUANTITY, 1));
         call.out()
                 .beginObject()
                 .name("allowed")

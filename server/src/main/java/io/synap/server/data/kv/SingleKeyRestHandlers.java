@@ -3,6 +3,7 @@ package io.synap.server.data.kv;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Handles the commands on one key with the results of REST: an object, or KEY_NOT_FOUND if the key is absent. Confined
  * to one event loop.
  */
-public final class SingleKeyRestHandlers {
+final class SingleKeyRestHandlers {
     private final KvServiceAdapter store;
     private final KvReplyWriter replies;
     private final NativeByteString part = new NativeByteString();
@@ -24,8 +25,20 @@ public final class SingleKeyRestHandlers {
         this.replies = replies;
     }
 
+    void register(CommandRegistry registry) {
+        registry.add(KvValueDescriptors.GETSET_ROUTE, this::getSet)
+                .add(KvValueDescriptors.GETDEL_ROUTE, this::getDelete)
+                .add(KvValueDescriptors.GETRANGE_ROUTE, this::range)
+                .add(KeyDescriptors.EXPIRE_ROUTE, this::expire)
+                .add(KeyDescriptors.PERSIST_ROUTE, this::persist)
+                .add(KeyDescriptors.RENAME_ROUTE, this::rename)
+                .add(KeyDescriptors.TTL_ROUTE, this::deadline)
+                .add(KeyDescriptors.EXISTS_ROUTE, this::exists)
+                .add(KeyDescriptors.TYPE_ROUTE, this::type);
+    }
+
     /** Sets the value and returns the old one, or null. */
-    public void getSet(CommandCall call) {
+    private void getSet(CommandCall call) {
         store.key(call);
         ValueJson.read(call.payload(), store.value);
         OperationOutcome outcome = store.set(KvSetOptions.PLAIN.with(OperationFlags.RETURN_OLD));
@@ -40,17 +53,17 @@ public final class SingleKeyRestHandlers {
         out.name("version").number(outcome.version()).endObject();
     }
 
-    public void getDelete(CommandCall call) {
+    private void getDelete(CommandCall call) {
         call.payload();
         store.key(call);
         store.delete(-1, true);
         writeValue(call, store.old());
     }
 
-    public void range(CommandCall call) {
+    private void range(CommandCall call) {
         store.key(call);
         RequestParameters arguments = call.arguments();
-        writeValue(call, replies.range(arguments.integer("start"), arguments.integer("end"), part));
+        writeValue(call, replies.range(arguments.integer(KvFields.START), arguments.integer(KvFields.END), part));
     }
 
     private static void writeValue(CommandCall call, @Nullable NativeByteString value) {
@@ -63,7 +76,7 @@ public final class SingleKeyRestHandlers {
     }
 
     /** Sets the deadline, with {@code nx}, {@code xx}, {@code gt} or {@code lt} only if the old deadline allows it. */
-    public void expire(CommandCall call) {
+    private void expire(CommandCall call) {
         store.key(call);
         JsonObjectReader fields = call.payload();
         long deadline = TtlArgumentParser.read(TtlArgumentParser.required(fields), store.now());
@@ -71,10 +84,10 @@ public final class SingleKeyRestHandlers {
     }
 
     private static int rule(JsonObjectReader fields) {
-        int rule = (fields.flag("nx") ? OperationFlags.IF_ABSENT : 0)
-                | (fields.flag("xx") ? OperationFlags.IF_PRESENT : 0)
-                | (fields.flag("gt") ? OperationFlags.IF_LATER : 0)
-                | (fields.flag("lt") ? OperationFlags.IF_EARLIER : 0);
+        int rule = (fields.flag(KvFields.NX) ? OperationFlags.IF_ABSENT : 0)
+                | (fields.flag(KvFields.XX) ? OperationFlags.IF_PRESENT : 0)
+                | (fields.flag(KvFields.GT) ? OperationFlags.IF_LATER : 0)
+                | (fields.flag(KvFields.LT) ? OperationFlags.IF_EARLIER : 0);
         boolean alone = (rule & OperationFlags.IF_ABSENT) == 0 || rule == OperationFlags.IF_ABSENT;
         boolean later = (rule & OperationFlags.IF_LATER) != 0;
         boolean earlier = (rule & OperationFlags.IF_EARLIER) != 0;
@@ -84,7 +97,7 @@ public final class SingleKeyRestHandlers {
         return rule;
     }
 
-    public void persist(CommandCall call) {
+    private void persist(CommandCall call) {
         call.payload();
         store.key(call);
         writeApplied(call, store.persist());
@@ -99,13 +112,13 @@ public final class SingleKeyRestHandlers {
     }
 
     /** Renames the key; with {@code nx} only if the new key is absent. */
-    public void rename(CommandCall call) {
+    private void rename(CommandCall call) {
         store.key(call);
         store.destination(call);
-        replies.moved(call.out(), store.rename(call.payload().flag("nx")));
+        replies.moved(call.out(), store.rename(call.payload().flag(KvFields.RENAME_NX)));
     }
 
-    public void deadline(CommandCall call) {
+    private void deadline(CommandCall call) {
         store.key(call);
         ResultEncoder out = call.out().beginObject();
         if (!replies.deadline(out)) {
@@ -114,12 +127,12 @@ public final class SingleKeyRestHandlers {
         out.endObject();
     }
 
-    public void exists(CommandCall call) {
+    private void exists(CommandCall call) {
         store.key(call);
         call.out().beginObject().name("exists").flag(replies.exists()).endObject();
     }
 
-    public void type(CommandCall call) {
+    private void type(CommandCall call) {
         store.key(call);
         call.out().beginObject().name("type").text(replies.type()).endObject();
     }

@@ -52,7 +52,7 @@ final class TtlArgumentParser {
 
     /** As {@link #required}, and refuses deadlines in seconds, for commands that count milliseconds. */
     static JsonObjectReader inMillis(JsonObjectReader arguments) {
-        if (arguments.has("ttl") || arguments.has("expire_at") || arguments.has("at")) {
+        if (arguments.has(KvFields.TTL) || arguments.has(KvFields.EXPIRE_AT) || arguments.has(KvFields.AT)) {
             throw JsonObjectReader.invalid("this command counts milliseconds: use 'ttl_ms' or 'expire_at_ms'");
         }
         return required(arguments);

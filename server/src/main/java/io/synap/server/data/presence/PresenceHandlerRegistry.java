@@ -1,6 +1,7 @@
 package io.synap.server.data.presence;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.NameFormatter;
 import io.synap.server.core.dispatch.CommandCall;
@@ -38,13 +39,13 @@ public final class PresenceHandlerRegistry {
     }
 
     private void list(CommandCall call) {
-        call.name(0, room, "room");
+        call.name(0, room, PresenceFields.ROOM.name());
         PresenceJoinRequest.ensureOn(call.authorizer().read(call, room));
         access.ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
         Bytes name = Bytes.of(room.toArray());
         RequestParameters arguments = call.arguments();
         int limit = ListPagination.limit(arguments, limits);
-        List<PresentMember> page = feeds.presence().list(name, arguments.textOrNull("cursor"), limit);
+        List<PresentMember> page = feeds.presence().list(name, arguments.textOrNull(CommonFields.CURSOR), limit);
         @Nullable String cursor = page.size() < limit ? null : page.getLast().id();
         ResultEncoder out = ListPagination.begin(call);
         page.forEach(each -> PresenceJsonWriter.write(out, each));

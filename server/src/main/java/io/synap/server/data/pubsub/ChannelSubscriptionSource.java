@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens and ends subscriptions to channels. Confined to one event loop. */
 final class ChannelSubscriptionSource {
-    /** The query of a subscription's path. */
-    static final String SHAPE = "channels?:string topics?:string group?:string policy?:string buffer?:integer";
 
     private static final int NAME_CHARS_MAX = 256;
 
@@ -76,7 +74,7 @@ final class ChannelSubscriptionSource {
     /** Registers a subscriber without a connection, which receives no messages. */
     private void register(CommandCall call) {
         List<String> topics = allowedTopics(call);
-        String name = call.arguments().textOrNull("subscriber_id");
+        String name = call.arguments().textOrNull(PubSubFields.SUBSCRIBER_ID);
         if (name != null && (name.isEmpty() || name.length() > NAME_CHARS_MAX)) {
             throw JsonObjectReader.invalid("'subscriber_id' has from 1 to " + NAME_CHARS_MAX + " characters");
         }
@@ -100,11 +98,12 @@ final class ChannelSubscriptionSource {
     private ChannelSubscription.Options options(CommandCall call) {
         RequestParameters arguments = call.arguments();
         List<String> topics = allowedTopics(call);
-        String group = arguments.textOrNull("group");
+        String group = arguments.textOrNull(PubSubFields.GROUP);
         if (group != null && group.length() > NAME_CHARS_MAX) {
             throw JsonObjectReader.invalid("'group' has at most " + NAME_CHARS_MAX + " characters");
         }
-        long buffer = arguments.has("buffer") ? arguments.integer("buffer") : limits.messagesMax();
+        long buffer =
+                arguments.has(PubSubFields.BUFFER) ? arguments.integer(PubSubFields.BUFFER) : limits.messagesMax();
         if (buffer < 1 || buffer > limits.messagesMax()) {
             throw JsonObjectReader.invalid(
                     "'buffer' must be from 1 to " + limits.messagesMax() + " (pubsub.buffer_messages_max)");
@@ -114,7 +113,7 @@ final class ChannelSubscriptionSource {
                 topics,
                 group == null ? "" : group,
                 (int) buffer,
-                dropsOldest(arguments.textOrNull("policy")),
+                dropsOldest(arguments.textOrNull(PubSubFields.POLICY)),
                 call.dialect() == ApiDialect.SHORT);
     }
 
@@ -126,7 +125,7 @@ final class ChannelSubscriptionSource {
     }
 
     private List<String> topics(RequestParameters arguments) {
-        List<String> topics = arguments.list(arguments.has("topics") ? "topics" : "channels", topicsMax);
+        List<String> topics = arguments.list(arguments.has(PubSubFields.TOPICS) ? "topics" : "channels", topicsMax);
         if (topics.isEmpty() || topics.contains("")) {
             throw JsonObjectReader.invalid("'channels' must name at least one, and none of them may be empty");
         }
@@ -145,9 +144,9 @@ final class ChannelSubscriptionSource {
     /** Ends a subscription by its name, or removes topics from all subscriptions of the connection. */
     private void unsubscribe(CommandCall call) {
         if (!call.isLive()) {
-            List<String> topics = call.payload().has("topics") ? topics(call.payload()) : null;
-            int ended =
-                    hub.registered().unsubscribe(call.identity(), call.payload().text("subscriber_id"), topics);
+            List<String> topics = call.payload().has(PubSubFields.TOPICS) ? topics(call.payload()) : null;
+            int ended = hub.registered()
+                    .unsubscribe(call.identity(), call.payload().text(PubSubFields.SUBSCRIBER_ID), topics);
             call.out().beginObject().name("unsubscribed").number(ended).endObject();
             return;
         }
@@ -156,8 +155,9 @@ final class ChannelSubscriptionSource {
             UnsubscribeHandlers.close(call);
             return;
         }
-        String id = call.payload().textOrNull("subscriber_id");
-        List<String> topics = call.payload().list(call.payload().has("topics") ? "topics" : "channels", topicsMax);
+        String id = call.payload().textOrNull(PubSubFields.SUBSCRIBER_ID);
+        List<String> topics =
+                call.payload().list(call.payload().has(PubSubFields.TOPICS) ? "topics" : "channels", topicsMax);
         int ended = 0;
         for (ChannelSubscription each : sessions.getOrDefault(session, List.of())) {
             if (id == null || id.equals(each.id())) {

@@ -1,6 +1,5 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.SubscriptionRoute;
@@ -10,7 +9,6 @@ import java.util.random.RandomGenerator;
 /** Registers the handlers for channels. Confined to one event loop. */
 public final class PubSubHandlerRegistry {
 
-    private final PubSubHandlers calls;
     private final ChannelSubscriptionSource source;
 
     /** Adds the commands to the registry. */
@@ -20,30 +18,21 @@ public final class PubSubHandlerRegistry {
             CommandLimits limits,
             RandomGenerator random,
             CommandRegistry registry) {
-        calls = new PubSubHandlers(hub, limits);
+        PubSubHandlers calls = new PubSubHandlers(hub, limits);
         source = new ChannelSubscriptionSource(hub, bounds, limits.batchMax(), random);
         calls.register(registry);
         source.register(registry);
-    }
-
-    /** As {@code pubsub.topics}, with the number of subscriptions to each channel. */
-    public void list(CommandCall call) {
-        calls.list(call);
     }
 
     /** The paths that open a subscription without a command. */
     public List<SubscriptionRoute> livePaths() {
         String about = "Messages of channels and of patterns such as a.* or a.>, as they are published.";
         SubscriptionRoute socket = SubscriptionRoute.webSocket(
-                "pubsub.subscribe", "/ws/pubsub", ChannelSubscriptionSource.SHAPE, about, source::open);
+                "pubsub.subscribe", "/ws/pubsub", PubSubFields.CHANNEL_QUERY, about, source::open);
         return List.of(
                 SubscriptionRoute.events(
-                        "pubsub.subscribe",
-                        "/api/v1/pubsub/live",
-                        ChannelSubscriptionSource.SHAPE,
-                        about,
-                        source::open),
+                        "pubsub.subscribe", "/api/v1/pubsub/live", PubSubFields.CHANNEL_QUERY, about, source::open),
                 socket,
-                socket.published("/pubsub/ws", ChannelSubscriptionSource.SHAPE));
+                socket.published("/pubsub/ws", PubSubFields.CHANNEL_QUERY));
     }
 }

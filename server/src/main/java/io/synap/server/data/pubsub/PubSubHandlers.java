@@ -39,11 +39,12 @@ final class PubSubHandlers {
         registry.add("pubsub.publish", this::publish)
                 .add("pubsub.stats", this::stats)
                 .add("pubsub.topics", this::topics)
-                .add("pubsub.info", this::info);
+                .add("pubsub.info", this::info)
+                .add(PubSubDescriptors.CHANNELS_ROUTE, this::list);
     }
 
     private byte[] channel(CommandCall call) {
-        call.key(channel, "topic", "channel");
+        call.key(channel, PubSubFields.TOPIC.name(), PubSubFields.CHANNEL.name());
         return named(call);
     }
 
@@ -57,15 +58,15 @@ final class PubSubHandlers {
 
     /** Publishes to the present subscribers; {@code subscribers_matched} can be 0. */
     void publish(CommandCall call) {
-        call.name(0, channel, "topic", "channel");
+        call.name(0, channel, PubSubFields.TOPIC.name(), PubSubFields.CHANNEL.name());
         JsonObjectReader fields = call.authorizer().publish(call, channel, _ -> false);
         byte[] name = named(call);
-        JsonNode value = fields.find("payload");
+        JsonNode value = fields.find(PubSubFields.PAYLOAD);
         if (value == null) {
-            value = fields.find("data");
+            value = fields.find(PubSubFields.DATA);
         }
         byte[] payload = payload(fields, value);
-        Map<String, String> metadata = metadata(fields.find("metadata"), payload.length);
+        Map<String, String> metadata = metadata(fields.find(PubSubFields.METADATA), payload.length);
         PubSubMessage message = hub.message(name, payload, value != null && value.isTextual(), metadata);
         int matched = hub.publish(message);
         ResultEncoder out = call.out().beginObject();
@@ -75,9 +76,9 @@ final class PubSubHandlers {
     }
 
     private byte[] payload(JsonObjectReader fields, @Nullable JsonNode value) {
-        String encoded = fields.textOrNull("payload_base64");
+        String encoded = fields.textOrNull(PubSubFields.PAYLOAD_BASE64);
         if (encoded == null) {
-            ValueJson.read(value == null ? fields.any("payload") : value, text);
+            ValueJson.read(value == null ? fields.any(PubSubFields.PAYLOAD) : value, text);
             return text.toArray();
         }
         if (value != null) {
@@ -141,7 +142,7 @@ final class PubSubHandlers {
     }
 
     /** As {@link #topics}, with the number of subscriptions to each channel. */
-    void list(CommandCall call) {
+    private void list(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits);
         List<byte[]> names = names(call);
         ResultEncoder out = ListPagination.begin(call);
@@ -179,7 +180,7 @@ final class PubSubHandlers {
 
     /** The names that match {@code match}, or all names. */
     private List<byte[]> names(CommandCall call) {
-        String match = call.arguments().textOrNull("match");
+        String match = call.arguments().textOrNull(PubSubFields.MATCH);
         Glob glob = match == null ? null : new Glob(match.getBytes(StandardCharsets.UTF_8));
         ResourceAccessFilter allowed = call.allowed();
         List<byte[]> names = hub.channels(glob, false);

@@ -3,6 +3,7 @@ package io.synap.server.data.queue;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -19,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 record DeadLetterFilter(@Nullable DeathReason reason, String error, long diedFromMillis, long diedBeforeMillis) {
     static DeadLetterFilter of(RequestParameters arguments, ShardAccessor access) {
-        String reason = arguments.textOrNull("reason");
-        String error = arguments.textOrNull("error");
+        String reason = arguments.textOrNull(DeliveryFields.REASON);
+        String error = arguments.textOrNull(DeliveryFields.ERROR_FILTER);
         return new DeadLetterFilter(
                 reason == null ? null : reason(reason),
                 error == null ? "" : error,
-                time(arguments, "died_from_ms", access),
-                time(arguments, "died_before_ms", access));
+                time(arguments, DeliveryFields.DIED_FROM_MS.name(), access),
+                time(arguments, DeliveryFields.DIED_BEFORE_MS.name(), access));
     }
 
     private static DeathReason reason(String text) {

@@ -42,12 +42,12 @@ final class PayloadJsonCodec {
 
     /** Reads the payload from the fields of a message. */
     static void read(JsonObjectReader message, NativeByteString target) {
-        String encoded = message.textOrNull("payload_base64");
+        String encoded = message.textOrNull(QueueFields.PAYLOAD_BASE64);
         if (encoded == null) {
-            read(message.any("payload"), target);
+            read(message.any(QueueFields.PAYLOAD), target);
             return;
         }
-        if (message.find("payload") != null) {
+        if (message.find(QueueFields.PAYLOAD) != null) {
             throw JsonObjectReader.invalid("'payload' and 'payload_base64' exclude each other");
         }
         try {

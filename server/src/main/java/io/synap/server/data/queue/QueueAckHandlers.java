@@ -7,6 +7,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandHandler;
 import io.synap.server.core.dispatch.CommandLimits;
@@ -65,7 +66,7 @@ final class QueueAckHandlers {
      */
     void nack(CommandCall call) {
         JsonObjectReader fields = call.payload();
-        if (fields.has("requeue") && !fields.flag("requeue")) {
+        if (fields.has(QueueFields.REQUEUE) && !fields.flag(QueueFields.REQUEUE)) {
             reject(call);
             return;
         }
@@ -79,17 +80,18 @@ final class QueueAckHandlers {
         boolean published = call.answersAbsence() || call.dialect() == ApiDialect.SHORT;
         long atOnce = published ? QueueCodec.BEHIND : 0;
         JsonObjectReader fields = call.payload();
-        boolean backoff = fields.flag("backoff");
-        boolean release = fields.flag("release");
+        boolean backoff = fields.flag(DeliveryFields.BACKOFF);
+        boolean release = fields.flag(DeliveryFields.RELEASE);
         if (backoff && release) {
             throw JsonObjectReader.invalid("'backoff' and 'release' exclude each other");
         }
-        boolean inSeconds = fields.has("delay_secs");
-        if (!fields.has("delay_ms") && !inSeconds) {
+        boolean inSeconds = fields.has(QueueFields.DELAY_SECS);
+        if (!fields.has(QueueFields.DELAY_MS) && !inSeconds) {
             return release ? QueueCodec.RELEASE : backoff ? QueueCodec.BACKOFF : atOnce;
         }
-        long delay =
-                inSeconds ? QueueSettingsJsonParser.millis(fields.integer("delay_secs")) : fields.integer("delay_ms");
+        long delay = inSeconds
+                ? QueueSettingsJsonParser.millis(fields.integer(QueueFields.DELAY_SECS))
+                : fields.integer(QueueFields.DELAY_MS);
         if (backoff || release || delay < 0) {
             throw JsonObjectReader.invalid("'delay_ms' is not negative, and excludes 'backoff' and 'release'");
         }
@@ -102,7 +104,7 @@ final class QueueAckHandlers {
     }
 
     private @Nullable NativeByteString error(JsonObjectReader fields) {
-        String text = fields.textOrNull("error");
+        String text = fields.textOrNull(DeliveryFields.DELIVERY_ERROR);
         return text == null ? null : error.set(text);
     }
 
@@ -117,7 +119,7 @@ final class QueueAckHandlers {
 
     private void settle(CommandCall call) {
         Consumer<DeliveryReceiptParser> add = each -> store.commands().addDelivery(each.id(), each.delivery());
-        String several = call.payload().has("receipts") ? "receipts" : "ids";
+        String several = call.payload().has(DeliveryFields.RECEIPTS) ? "receipts" : "ids";
         if (call.payload().has(several)) {
             settleAll(call, several, add);
         } else {

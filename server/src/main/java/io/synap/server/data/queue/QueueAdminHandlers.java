@@ -1,6 +1,7 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.QueueOperation.Mode;
@@ -21,7 +22,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that create, describe, list and delete queues. Confined to one event loop. */
-public final class QueueAdminHandlers {
+final class QueueAdminHandlers {
     /** A name of the list. */
     private final NativeByteString text = new NativeByteString();
 
@@ -44,27 +45,32 @@ public final class QueueAdminHandlers {
                 .add("queue.stats", this::stats)
                 .add("queue.purge", this::purge)
                 .add("queue.pause", call -> pause(call, true))
-                .add("queue.resume", call -> pause(call, false));
+                .add("queue.resume", call -> pause(call, false))
+                .add(QueueDescriptors.PAGE_ROUTE, this::page)
+                .add(QueueDescriptors.CONFIGURE_ROUTE, this::configure)
+                .add(QueueDescriptors.UPDATE_ROUTE, this::update)
+                .add(QueueDescriptors.DESCRIBE_ROUTE, this::describe)
+                .add(QueueDescriptors.PURGE_DEAD_ROUTE, this::purgeDeadLetters);
     }
 
     /** Creates a queue or changes its settings, which are in {@code config} or beside the name. */
     private void create(CommandCall call) {
         store.readQueue(call);
         JsonObjectReader payload = call.payload();
-        JsonObjectReader settings = payload.has("config") ? payload.object("config") : payload;
-        boolean created = change(settings, payload.flag("nx") ? Mode.CREATE : Mode.EITHER);
+        JsonObjectReader settings = payload.has(QueueFields.CONFIG) ? payload.object(QueueFields.CONFIG) : payload;
+        boolean created = change(settings, payload.flag(QueueFields.NX) ? Mode.CREATE : Mode.EITHER);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         writeName(out, "queue", store.queue);
         out.name("created").flag(created).endObject();
     }
 
     /** Creates a queue or changes its settings, and answers with all settings. */
-    public void configure(CommandCall call) {
+    private void configure(CommandCall call) {
         configure(call, Mode.EITHER);
     }
 
     /** Changes settings of a queue that exists, and answers with all settings. */
-    public void update(CommandCall call) {
+    private void update(CommandCall call) {
         configure(call, Mode.UPDATE);
     }
 
@@ -109,7 +115,7 @@ public final class QueueAdminHandlers {
     }
 
     private void purge(CommandCall call) {
-        String scope = call.arguments().textOrNull("scope");
+        String scope = call.arguments().textOrNull(QueueFields.SCOPE);
         purge(
                 call,
                 switch (scope) {
@@ -121,7 +127,7 @@ public final class QueueAdminHandlers {
                 });
     }
 
-    public void purgeDeadLetters(CommandCall call) {
+    private void purgeDeadLetters(CommandCall call) {
         purge(call, Scope.DEAD);
     }
 
@@ -161,7 +167,7 @@ public final class QueueAdminHandlers {
     }
 
     /** As {@code queue.stats}, with the statistics in an object. */
-    public void describe(CommandCall call) {
+    private void describe(CommandCall call) {
         store.readQueue(call);
         QueueStatsSnapshot report = store.report();
         ResultEncoder out = call.out().beginObject();
@@ -216,7 +222,7 @@ public final class QueueAdminHandlers {
     }
 
     /** Lists queues with their statistics. */
-    public void page(CommandCall call) {
+    private void page(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits);
         ShardAccessor access = store.commands().access();
         if (!access.groups().servesAll()) {
@@ -229,14 +235,14 @@ public final class QueueAdminHandlers {
     }
 
     private static @Nullable Bytes after(CommandCall call) {
-        byte[] name = QueueListCursor.read(call.arguments().textOrNull("cursor"));
+        byte[] name = QueueListCursor.read(call.arguments().textOrNull(CommonFields.CURSOR));
         return name == null ? null : Bytes.of(name);
     }
 
     private List<byte[]> names(CommandCall call, int limit) {
         return store.commands()
                 .names(
-                        QueueListCursor.read(call.arguments().textOrNull("cursor")),
+                        QueueListCursor.read(call.arguments().textOrNull(CommonFields.CURSOR)),
                         limit,
                         call.allowed().filter());
     }

@@ -3,9 +3,11 @@ package io.synap.server.data.queue;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.queue.MessageState;
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Handles the commands that list, show and remove messages and dead letters, and publish dead letters again. Confined
  * to one event loop.
  */
-public final class QueueDeadLetterHandlers {
+final class QueueDeadLetterHandlers {
     private static final int REDRIVE_BYTES = 2048;
 
     private final QueueServiceAdapter store;
@@ -59,7 +61,8 @@ public final class QueueDeadLetterHandlers {
                 .add("queue.redrivestate", this::redriveState)
                 .add("queue.redrivestop", this::stopRedrive)
                 .add("queue.peek", call -> show(call, false))
-                .add("queue.remove", this::remove);
+                .add("queue.remove", this::remove)
+                .add(QueueDescriptors.REMOVE_DEAD_ROUTE, this::removeDeadLetter);
     }
 
     private void list(CommandCall call, boolean dead) {
@@ -68,11 +71,11 @@ public final class QueueDeadLetterHandlers {
         DeadLetterFilter filter =
                 dead ? DeadLetterFilter.of(arguments, store.commands().access()) : null;
         int limit = ListPagination.limit(arguments, limits);
-        long cursor = cursor(arguments.textOrNull("cursor"));
+        long cursor = cursor(arguments.textOrNull(CommonFields.CURSOR));
         // Reports an absent queue before the result begins.
         store.report();
         QueueMessagePageWriter list =
-                new QueueMessagePageWriter(store, json, filter, cursor, limit, arguments.flag("preview"));
+                new QueueMessagePageWriter(store, json, filter, cursor, limit, arguments.flag(QueueFields.PREVIEW));
         ListPagination.begin(call);
         call.defer(list);
     }
@@ -96,8 +99,8 @@ public final class QueueDeadLetterHandlers {
     private void show(CommandCall call, boolean onlyDead) {
         store.readQueue(call);
         PayloadJsonCodec.Form form =
-                PayloadJsonCodec.Form.of(call.arguments().textOrNull("type"), PayloadJsonCodec.Form.TEXT);
-        call.name(1, name, "message_id", "id");
+                PayloadJsonCodec.Form.of(call.arguments().textOrNull(QueueFields.TYPE), PayloadJsonCodec.Form.TEXT);
+        call.name(1, name, QueueFields.MESSAGE_ID.name(), QueueFields.ID.name());
         MessageCopyBuffer found = store.receiver().messages();
         found.clear();
         if (!store.commands().message(store.queue, receipt.parse(name).id(), found)
@@ -117,13 +120,13 @@ public final class QueueDeadLetterHandlers {
         store.readQueue(call);
         JsonObjectReader fields = call.payload();
         QueueService commands = store.commands();
-        if (fields.has("ids")) {
+        if (fields.has(QueueFields.IDS)) {
             commands.beginRedrive(store.queue);
             settle.settleAll(call, "ids", addId);
             return;
         }
         DeadLetterFilter filter = DeadLetterFilter.of(fields, commands.access());
-        long rate = fields.integer("rate_per_second", 0);
+        long rate = fields.integer(DeliveryFields.RATE_PER_SECOND, 0);
         if (rate < 0 || rate > Integer.MAX_VALUE) {
             throw JsonObjectReader.invalid("'rate_per_second' is out of range");
         }
@@ -135,7 +138,7 @@ public final class QueueDeadLetterHandlers {
                 error.set(filter.error()),
                 filter.diedFromMillis(),
                 filter.diedBeforeMillis(),
-                fields.integer("limit", 0),
+                fields.integer(DeliveryFields.REDRIVE_LIMIT, 0),
                 (int) rate));
         redrives.started(by, Bytes.of(store.queue.toArray()), Bytes.EMPTY);
         ResultEncoder out = call.out().beginObject();
@@ -168,7 +171,7 @@ public final class QueueDeadLetterHandlers {
     private void remove(CommandCall call) {
         store.readQueue(call);
         store.commands().beginRemove(store.queue, false);
-        if (call.payload().has("ids")) {
+        if (call.payload().has(QueueFields.IDS)) {
             settle.settleAll(call, "ids", addId);
         } else {
             settle.settleOne(call, addId, "message_id", "id");
@@ -176,7 +179,7 @@ public final class QueueDeadLetterHandlers {
     }
 
     /** Removes a dead letter; a message in another state is not found. */
-    public void removeDeadLetter(CommandCall call) {
+    private void removeDeadLetter(CommandCall call) {
         store.readQueue(call);
         store.commands().beginRemove(store.queue, true);
         settle.settleOne(call, addId, "message_id", "id");

@@ -19,9 +19,6 @@ public final class QueueHandlerRegistry {
     /** One step can receive this multiple of its limit, see {@link QueueBatchReceiver}. */
     private static final int STEP_FACTOR = 5;
 
-    private final QueueAdminHandlers queues;
-    private final QueueReceiveHandlers receive;
-    private final QueueDeadLetterHandlers deadLetters;
     private final QueueSubscriptionSource source;
 
     /** Adds the commands to the registry. */
@@ -36,11 +33,11 @@ public final class QueueHandlerRegistry {
                 new QueueBatchReceiver(new QueueService(access, limits), replyBytes, limits.messageBytesMax());
         QueueServiceAdapter store = new QueueServiceAdapter(receiver);
         QueueMessageJsonWriter json = new QueueMessageJsonWriter(access);
-        queues = new QueueAdminHandlers(store, calls);
+        QueueAdminHandlers queues = new QueueAdminHandlers(store, calls);
         QueuePublishHandlers publish = new QueuePublishHandlers(store, calls);
-        receive = new QueueReceiveHandlers(store, calls, json);
+        QueueReceiveHandlers receive = new QueueReceiveHandlers(store, calls, json);
         QueueAckHandlers settle = new QueueAckHandlers(store, calls);
-        deadLetters = new QueueDeadLetterHandlers(store, settle, calls, json, redrives);
+        QueueDeadLetterHandlers deadLetters = new QueueDeadLetterHandlers(store, settle, calls, json, redrives);
         queues.register(registry);
         publish.register(registry);
         receive.register(registry);
@@ -50,30 +47,14 @@ public final class QueueHandlerRegistry {
         source.register(registry);
     }
 
-    public QueueAdminHandlers queues() {
-        return queues;
-    }
-
-    public QueueReceiveHandlers receive() {
-        return receive;
-    }
-
-    public QueueDeadLetterHandlers deadLetters() {
-        return deadLetters;
-    }
-
     /** The paths that open a subscription without a command. */
     public List<SubscriptionRoute> livePaths() {
         SubscriptionRoute path = SubscriptionRoute.webSocket(
                 "queue.subscribe",
                 "/ws/queues/{queue}",
-                QueueSubscriptionSource.SHAPE,
+                QueueFields.SUBSCRIPTION_QUERY,
                 "Messages of a queue as they arrive.",
                 source::open);
-        return List.of(
-                path,
-                path.published(
-                        "/queue/{queue}/ws/{consumer}",
-                        "prefetch?:integer batch?:integer lease_ms?:integer ack_deadline_secs?:integer type?:string"));
+        return List.of(path, path.published("/queue/{queue}/ws/{consumer}", QueueFields.COMPATIBLE_SUBSCRIPTION_QUERY));
     }
 }

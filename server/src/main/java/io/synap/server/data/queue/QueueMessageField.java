@@ -1,27 +1,21 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.operation.QueueCodec;
-import io.synap.protocol.operation.QueueSetting;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * The optional fields of a published message, in the order of their flags in {@link QueueCodec}. JSON, the Redis protocol
  * and the operation log read and write them by this table.
  */
 public enum QueueMessageField {
-    /** 9 is delivered first. */
-    PRIORITY("priority", "PRIORITY", QueueCodec.HAS_PRIORITY, Encoding.BYTE, 0, 9),
-    /** Time before the first delivery. */
-    DELAY("delay_ms", "DELAY", QueueCodec.HAS_DELAY, Encoding.LONG, 0, QueueSetting.MILLIS_MAX),
-    /** Time after which a message that was not delivered becomes a dead letter. */
-    TTL("ttl_ms", "TTL", QueueCodec.HAS_TTL, Encoding.LONG, 1, QueueSetting.MILLIS_MAX),
-    MAX_DELIVERIES("max_deliveries", "MAXDELIVERIES", QueueCodec.HAS_MAX_DELIVERIES, Encoding.INT, 1, 65_535),
-    /** A second message with the same ID is not published during the queue's deduplication window. */
-    DEDUP_ID("dedup_id", "DEDUP", QueueCodec.HAS_DEDUP_ID, Encoding.TEXT, 1, 256),
-    /** Messages with the same key are delivered one after another, in the order of their IDs. */
-    ORDERING_KEY("ordering_key", "KEY", QueueCodec.HAS_ORDERING_KEY, Encoding.TEXT, 1, 256);
+    PRIORITY(QueueFields.PRIORITY, "PRIORITY", QueueCodec.HAS_PRIORITY, Encoding.BYTE),
+    DELAY(QueueFields.DELAY_MS, "DELAY", QueueCodec.HAS_DELAY, Encoding.LONG),
+    TTL(QueueFields.TTL_MS, "TTL", QueueCodec.HAS_TTL, Encoding.LONG),
+    MAX_DELIVERIES(QueueFields.MAX_DELIVERIES, "MAXDELIVERIES", QueueCodec.HAS_MAX_DELIVERIES, Encoding.INT),
+    DEDUP_ID(QueueFields.DEDUP_ID, "DEDUP", QueueCodec.HAS_DEDUP_ID, Encoding.TEXT),
+    ORDERING_KEY(QueueFields.ORDERING_KEY, "KEY", QueueCodec.HAS_ORDERING_KEY, Encoding.TEXT);
 
     /** How {@link QueueCodec} writes a field. */
     enum Encoding {
@@ -37,11 +31,6 @@ public enum QueueMessageField {
     }
 
     public static final List<QueueMessageField> ALL = List.of(values());
-    /** All fields of a message in JSON, as {@code Shape} reads them. */
-    public static final String SHAPE = "payload?:any payload_base64?:string headers?:object max_retries?:integer "
-            + ALL.stream()
-                    .map(field -> field.jsonName + (field.isText() ? "?:string" : "?:integer"))
-                    .collect(Collectors.joining(" "));
     /** Number of texts that {@link #visitTexts} visits. */
     public static final int STORED_TEXTS = 1;
 
@@ -52,13 +41,13 @@ public enum QueueMessageField {
     private final long min;
     private final long max;
 
-    QueueMessageField(String jsonName, String option, int flag, Encoding encoding, long min, long max) {
-        this.jsonName = jsonName;
+    QueueMessageField(Field field, String option, int flag, Encoding encoding) {
+        this.jsonName = field.name();
         this.option = option;
         this.flag = flag;
         this.encoding = encoding;
-        this.min = min;
-        this.max = max;
+        this.min = field.min();
+        this.max = field.max();
     }
 
     /** Visits the texts that are delivered with a message, which are empty if the message has none. */

@@ -2,7 +2,6 @@ package io.synap.server.data.queue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -17,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that publish messages. Confined to one event loop. */
 final class QueuePublishHandlers {
-    private static final FieldSchema MESSAGE = FieldSchema.of(QueueMessageField.SHAPE);
 
     private final QueueServiceAdapter store;
     private final CommandLimits limits;
@@ -42,13 +40,13 @@ final class QueuePublishHandlers {
     private void publish(CommandCall call) {
         store.readQueue(call);
         JsonObjectReader fields = call.payload();
-        boolean several = fields.has("messages");
+        boolean several = fields.has(QueueFields.MESSAGES);
         QueueService commands = store.commands();
         commands.beginPublish(store.queue);
         traceparent = call.traceparent();
         if (several) {
-            for (JsonNode message : fields.array("messages", limits.batchMax())) {
-                add(JsonObjectReader.of(message).only(MESSAGE));
+            for (JsonNode message : fields.array(QueueFields.MESSAGES, limits.batchMax())) {
+                add(JsonObjectReader.of(message).only(QueueFields.NEW_MESSAGE));
             }
         } else {
             add(fields);
@@ -85,13 +83,13 @@ final class QueuePublishHandlers {
             }
         }
         // The hivellm/synap-compatible API counts retries instead of deliveries.
-        if (message.has("max_retries")) {
+        if (message.has(QueueFields.MAX_RETRIES)) {
             if (message.has(QueueMessageField.MAX_DELIVERIES.jsonName())) {
                 throw JsonObjectReader.invalid("'max_deliveries' and 'max_retries' exclude each other");
             }
             options.set(
                     QueueMessageField.MAX_DELIVERIES,
-                    QueueSettingsJsonParser.deliveries(message.integer("max_retries")));
+                    QueueSettingsJsonParser.deliveries(message.integer(QueueFields.MAX_RETRIES)));
         }
         addHeaders(message);
         store.commands().add(payload, options);
@@ -108,7 +106,7 @@ final class QueuePublishHandlers {
     }
 
     private void addHeaders(JsonObjectReader message) {
-        JsonNode headers = message.find("headers");
+        JsonNode headers = message.find(QueueFields.HEADERS);
         String trace = traceparent;
         if (trace != null && (headers == null || !headers.has(Tracing.HEADER))) {
             options.addHeader(headerName.set(Tracing.HEADER), headerValue.set(trace));

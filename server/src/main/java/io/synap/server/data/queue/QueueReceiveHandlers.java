@@ -1,8 +1,10 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -14,7 +16,7 @@ import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
 
 /** Handles the commands that receive messages and can wait for them. Confined to one event loop. */
-public final class QueueReceiveHandlers {
+final class QueueReceiveHandlers {
     /** The form of the result. */
     private enum Form {
         /** {@code {"messages":[…]}}. */
@@ -46,13 +48,15 @@ public final class QueueReceiveHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("queue.receive", this::receive).add("queue.consume", call -> consume(call, Form.OBJECT));
+        registry.add("queue.receive", this::receive)
+                .add("queue.consume", call -> consume(call, Form.OBJECT))
+                .add(QueueDescriptors.CONSUME_ROUTE, this::consumeFields);
     }
 
     private void receive(CommandCall call) {
         store.readQueue(call);
         RequestParameters arguments = call.arguments();
-        long max = arguments.integer("max", 1);
+        long max = arguments.integer(QueueFields.MAX, 1);
         if (max < 1 || max > limits.batchMax()) {
             throw JsonObjectReader.invalid("'max' must be from 1 to " + limits.batchMax());
         }
@@ -61,19 +65,19 @@ public final class QueueReceiveHandlers {
     }
 
     /** Receives one message for the short routes. */
-    public void consumeFields(CommandCall call) {
+    private void consumeFields(CommandCall call) {
         consume(call, Form.FIELDS);
     }
 
     private void consume(CommandCall call, Form form) {
         store.readQueue(call);
-        call.name(1, store.consumer, "consumer_id", "consumer");
+        call.name(1, store.consumer, QueueFields.CONSUMER_ID.name(), DeliveryFields.CONSUMER.name());
         receive(call, options(call.arguments(), 1, PayloadJsonCodec.Form.OCTETS, form));
     }
 
     private static Options options(RequestParameters arguments, int max, PayloadJsonCodec.Form payload, Form form) {
         long lease = lease(arguments);
-        long wait = arguments.integer("wait_ms", 0);
+        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
         if (wait < 0) {
             throw JsonObjectReader.invalid("'wait_ms' is negative");
         }
@@ -81,20 +85,20 @@ public final class QueueReceiveHandlers {
                 max,
                 lease,
                 wait,
-                arguments.flag("no_ack"),
-                PayloadJsonCodec.Form.of(arguments.textOrNull("type"), payload),
+                arguments.flag(DeliveryFields.NO_ACK),
+                PayloadJsonCodec.Form.of(arguments.textOrNull(QueueFields.TYPE), payload),
                 form);
     }
 
     /** The length of the lease in milliseconds; 0 for the queue's setting. */
     static long lease(RequestParameters arguments) {
-        boolean inSeconds = arguments.has("ack_deadline_secs");
-        if (!arguments.has("lease_ms") && !inSeconds) {
+        boolean inSeconds = arguments.has(QueueFields.ACK_DEADLINE_SECS);
+        if (!arguments.has(QueueFields.LEASE_MS) && !inSeconds) {
             return 0;
         }
         long lease = inSeconds
-                ? QueueSettingsJsonParser.millis(arguments.integer("ack_deadline_secs"))
-                : arguments.integer("lease_ms");
+                ? QueueSettingsJsonParser.millis(arguments.integer(QueueFields.ACK_DEADLINE_SECS))
+                : arguments.integer(QueueFields.LEASE_MS);
         if (!QueueSetting.LEASE_MILLIS.allows(lease)) {
             throw JsonObjectReader.invalid("the lease must be from 1 to " + QueueSetting.MILLIS_MAX + " milliseconds");
         }

@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.LogFullException;
 import io.synap.server.core.value.NativeByteString;
@@ -47,7 +48,7 @@ final class QueueServiceAdapter {
 
     /** Reads the name of the queue. */
     void readQueue(CommandCall call) {
-        call.key(queue, "queue", "name");
+        call.key(queue, QueueFields.QUEUE.name(), QueueFields.NAME.name());
         if (queue.length() > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);
         }
@@ -57,8 +58,8 @@ final class QueueServiceAdapter {
 
     /** Reads the name of the consumer, which is optional. */
     void readConsumer(CommandCall call) {
-        if (call.arguments().has("consumer") || call.arguments().has("consumer_id")) {
-            call.name(1, consumer, "consumer", "consumer_id");
+        if (call.arguments().has(DeliveryFields.CONSUMER) || call.arguments().has(QueueFields.CONSUMER_ID)) {
+            call.name(1, consumer, DeliveryFields.CONSUMER.name(), QueueFields.CONSUMER_ID.name());
         } else {
             consumer.set(CONSUMER_DEFAULT);
         }

@@ -3,6 +3,7 @@ package io.synap.server.data.queue;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.command.DeliveryFields;
 import java.util.Map;
 
 /** The JSON names of queue settings and of their values. Stateless. */
@@ -17,21 +18,21 @@ public final class QueueSettingNames {
 
     public static String of(QueueSetting setting) {
         return switch (setting) {
-            case MAX_DEPTH -> "max_depth";
-            case MAX_BYTES -> "max_bytes";
-            case OVERFLOW -> "overflow";
-            case LEASE_MILLIS -> "lease_ms";
-            case MAX_DELIVERIES -> "max_deliveries";
-            case DEFAULT_PRIORITY -> "default_priority";
-            case PREFETCH -> "prefetch";
-            case MESSAGE_TTL_MILLIS -> "message_ttl_ms";
-            case DEDUP_WINDOW_MILLIS -> "dedup_window_ms";
-            case BACKOFF_MIN_MILLIS -> "backoff_min_ms";
-            case BACKOFF_MAX_MILLIS -> "backoff_max_ms";
-            case FAIRNESS_EVERY -> "fairness_every";
-            case DEAD_LETTERS_MAX -> "dead_letters_max";
-            case DEAD_LETTER_RETENTION_MILLIS -> "dead_letter_retention_ms";
-            case PAUSED -> "paused";
+            case MAX_DEPTH -> QueueFields.MAX_DEPTH.name();
+            case MAX_BYTES -> QueueFields.MAX_BYTES.name();
+            case OVERFLOW -> QueueFields.OVERFLOW.name();
+            case LEASE_MILLIS -> QueueFields.LEASE_MS.name();
+            case MAX_DELIVERIES -> QueueFields.MAX_DELIVERIES.name();
+            case DEFAULT_PRIORITY -> QueueFields.DEFAULT_PRIORITY.name();
+            case PREFETCH -> QueueFields.PREFETCH.name();
+            case MESSAGE_TTL_MILLIS -> QueueFields.MESSAGE_TTL_MS.name();
+            case DEDUP_WINDOW_MILLIS -> QueueFields.DEDUP_WINDOW_MS.name();
+            case BACKOFF_MIN_MILLIS -> QueueFields.BACKOFF_MIN_MS.name();
+            case BACKOFF_MAX_MILLIS -> QueueFields.BACKOFF_MAX_MS.name();
+            case FAIRNESS_EVERY -> QueueFields.FAIRNESS_EVERY.name();
+            case DEAD_LETTERS_MAX -> DeliveryFields.DEAD_LETTERS_MAX.name();
+            case DEAD_LETTER_RETENTION_MILLIS -> QueueFields.DEAD_LETTER_RETENTION_MS.name();
+            case PAUSED -> QueueFields.PAUSED.name();
         };
     }
 

@@ -34,19 +34,20 @@ final class QueueSettingsJsonParser {
 
     /** The hivellm/synap-compatible API has leases in seconds, 0 for the default, and retries instead of deliveries. */
     private static void readCompat(JsonObjectReader fields, Map<QueueSetting, Long> changes) {
-        long lease = fields.integer("ack_deadline_secs", 0);
+        long lease = fields.integer(QueueFields.ACK_DEADLINE_SECS, 0);
         if (lease != 0) {
             QueueSettingNames.put(changes, QueueSetting.LEASE_MILLIS, "ack_deadline_secs", millis(lease));
         }
-        if (fields.has("default_max_retries")) {
+        if (fields.has(QueueFields.DEFAULT_MAX_RETRIES)) {
             QueueSettingNames.put(
                     changes,
                     QueueSetting.MAX_DELIVERIES,
                     "default_max_retries",
-                    deliveries(fields.integer("default_max_retries")));
+                    deliveries(fields.integer(QueueFields.DEFAULT_MAX_RETRIES)));
         }
-        if (fields.has("prefetch_limit")) {
-            QueueSettingNames.put(changes, QueueSetting.PREFETCH, "prefetch_limit", fields.integer("prefetch_limit"));
+        if (fields.has(QueueFields.PREFETCH_LIMIT)) {
+            QueueSettingNames.put(
+                    changes, QueueSetting.PREFETCH, "prefetch_limit", fields.integer(QueueFields.PREFETCH_LIMIT));
         }
     }
 

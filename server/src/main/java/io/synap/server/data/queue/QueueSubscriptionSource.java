@@ -1,9 +1,12 @@
 package io.synap.server.data.queue;
 
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -16,12 +19,8 @@ import io.synap.server.core.value.ResultEncoder;
 
 /** Opens subscriptions to queues and receives messages for them. Confined to one event loop. */
 final class QueueSubscriptionSource {
-    /** The query of a subscription's path. */
-    static final String SHAPE = "consumer?:string consumer_id?:string prefetch?:integer batch?:integer"
-            + " lease_ms?:integer ack_deadline_secs?:integer no_ack?:boolean type?:string";
 
     private static final int PREFETCH_DEFAULT = 100;
-    private static final int PREFETCH_MAX = 10_000;
 
     private final QueueServiceAdapter store;
     private final QueueMessageJsonWriter json;
@@ -47,7 +46,7 @@ final class QueueSubscriptionSource {
         store.readQueue(call);
         if (published) {
             // The path names the consumer after the queue.
-            call.name(1, store.consumer, "consumer", "consumer_id");
+            call.name(1, store.consumer, DeliveryFields.CONSUMER.name(), QueueFields.CONSUMER_ID.name());
         } else {
             store.readConsumer(call);
         }
@@ -57,24 +56,29 @@ final class QueueSubscriptionSource {
         if (!store.commands().exists(store.queue)) {
             throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
         }
-        int prefetch = count(arguments, "prefetch", arguments.has("credit") ? PREFETCH_MAX : PREFETCH_DEFAULT);
+        long prefetchMax = QueueFields.SUBSCRIPTION_PREFETCH.max();
+        int prefetch = count(
+                arguments,
+                QueueFields.SUBSCRIPTION_PREFETCH,
+                arguments.has(CommonFields.CREDIT) ? prefetchMax : PREFETCH_DEFAULT);
         PayloadJsonCodec.Form form = PayloadJsonCodec.Form.of(
-                arguments.textOrNull("type"), published ? PayloadJsonCodec.Form.OCTETS : PayloadJsonCodec.Form.TEXT);
+                arguments.textOrNull(QueueFields.TYPE),
+                published ? PayloadJsonCodec.Form.OCTETS : PayloadJsonCodec.Form.TEXT);
         QueueSubscription.Options options = new QueueSubscription.Options(
                 Bytes.of(store.queue.toArray()),
                 Bytes.of(store.consumer.toArray()),
                 prefetch,
-                Math.min(prefetch, count(arguments, "batch", 1)),
+                Math.min(prefetch, count(arguments, QueueFields.BATCH, 1)),
                 QueueReceiveHandlers.lease(arguments),
-                arguments.flag("no_ack"),
+                arguments.flag(DeliveryFields.NO_ACK),
                 new QueueDeliveryEvent.Form(form, published));
         return new QueueSubscription(this, options, sink);
     }
 
-    private static int count(RequestParameters arguments, String name, int defaultCount) {
-        long count = arguments.integer(name, defaultCount);
-        if (count < 1 || count > PREFETCH_MAX) {
-            throw JsonObjectReader.invalid("'" + name + "' must be from 1 to " + PREFETCH_MAX);
+    private static int count(RequestParameters arguments, Field field, long defaultCount) {
+        long count = arguments.integer(field, defaultCount);
+        if (count < field.min() || count > field.max()) {
+            throw JsonObjectReader.invalid("'" + field + "' must be from " + field.min() + " to " + field.max());
         }
         return (int) count;
     }

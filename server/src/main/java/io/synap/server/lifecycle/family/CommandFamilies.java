@@ -27,6 +27,11 @@ import io.synap.server.lifecycle.extension.AnalysisProgressSource;
 import io.synap.server.lifecycle.extension.LogAnalysisHandlers;
 import io.synap.server.lifecycle.extension.LogTailSource;
 import io.synap.server.lifecycle.extension.WindowSubscriptionSource;
+import io.synap.server.transport.http.CommandEnvelopeRoutes;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.LogRoutes;
+import io.synap.server.transport.http.PerformanceRoutes;
+import io.synap.server.transport.http.SystemRoutes;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,28 +39,26 @@ import java.util.List;
 public final class CommandFamilies {
     private final List<SubscriptionRoute> livePaths = new ArrayList<>();
 
-    private final SystemHandlers system;
-    private final PerformanceHandlers performance;
-    private final AccountHandlers accounts;
+    private final CommandExecutor loop;
+    private final CommandServices setup;
     private final KvHandlerRegistry kv;
     private final CollectionHandlerRegistry collections;
-    private final StreamHandlerRegistry streams;
     private final TopicHandlerRegistry topics;
-    private final QueueHandlerRegistry queues;
-    private final PubSubHandlerRegistry channels;
     private final LogAnalysisHandlers logs;
 
     /** Adds all commands to the registry. */
     public CommandFamilies(CommandExecutor loop, CommandServices setup, CommandMetricsRecorder metrics) {
+        this.loop = loop;
+        this.setup = setup;
         ShardAccessor access = loop.access();
         CommandRegistry commands = loop.commands();
         // So that what is published here goes to other loops in batches, before any client here has subscribed too.
         var _ = setup.pubSub().loop(loop.timers());
         new SubscriptionHandlers().register(commands);
-        system = new SystemHandlers(setup.admin(), setup.clients(), commands);
-        performance = new PerformanceHandlers(setup.performance(), commands);
+        var _ = new SystemHandlers(setup.admin(), setup.clients(), commands);
+        var _ = new PerformanceHandlers(setup.performance(), commands);
         var _ = new ConnectionLoginHandler(loop.control().authenticator(), commands);
-        accounts = new AccountHandlers(setup.accounts(), commands);
+        AccountHandlers.register(setup.accounts(), commands);
         kv = new KvHandlerRegistry(
                 new KvService(access),
                 setup.node().engine(),
@@ -78,7 +81,7 @@ public final class CommandFamilies {
                 setup.node().newRandom(),
                 commands);
         PresenceFanOutRegistry feeds = new PresenceFanOutRegistry(setup.rooms().presence());
-        streams = new StreamHandlerRegistry(
+        StreamHandlerRegistry streams = new StreamHandlerRegistry(
                 rooms,
                 topicCommands,
                 topics.roomGroups(),
@@ -92,9 +95,10 @@ public final class CommandFamilies {
                 commands);
         var _ = new PresenceHandlerRegistry(feeds, access, setup.limits(), commands);
         livePaths.addAll(streams.livePaths());
-        queues = new QueueHandlerRegistry(access, setup.queues(), setup.limits(), setup.redrives(), commands);
+        QueueHandlerRegistry queues =
+                new QueueHandlerRegistry(access, setup.queues(), setup.limits(), setup.redrives(), commands);
         livePaths.addAll(queues.livePaths());
-        channels = new PubSubHandlerRegistry(
+        PubSubHandlerRegistry channels = new PubSubHandlerRegistry(
                 setup.pubSub(), setup.channels(), setup.limits(), setup.node().newRandom(), commands);
         livePaths.addAll(channels.livePaths());
         ChangeFeedHandlerRegistry feed =
@@ -107,47 +111,16 @@ public final class CommandFamilies {
         logs = new LogAnalysisHandlers(setup.logs(), setup.reports(), access, setup.limits(), commands);
     }
 
-    public List<SubscriptionRoute> livePaths() {
-        return List.copyOf(livePaths);
-    }
-
-    public AccountHandlers accounts() {
-        return accounts;
-    }
-
-    public SystemHandlers system() {
-        return system;
-    }
-
-    public PerformanceHandlers performance() {
-        return performance;
-    }
-
-    public StreamHandlerRegistry streams() {
-        return streams;
-    }
-
-    public TopicHandlerRegistry topics() {
-        return topics;
-    }
-
-    public LogAnalysisHandlers logs() {
-        return logs;
-    }
-
-    public KvHandlerRegistry kv() {
-        return kv;
-    }
-
-    public CollectionHandlerRegistry collections() {
-        return collections;
-    }
-
-    public QueueHandlerRegistry queues() {
-        return queues;
-    }
-
-    public PubSubHandlerRegistry channels() {
-        return channels;
+    /** The HTTP routes, with the handlers that need the exchange. */
+    public HttpRoutes routes() {
+        HttpRoutes routes = new HttpRoutes(loop.commands(), livePaths);
+        kv.register(routes);
+        collections.register(routes);
+        topics.register(routes, loop.commands());
+        new SystemRoutes(setup.admin()).register(routes);
+        new PerformanceRoutes(setup.performance()).register(routes);
+        new CommandEnvelopeRoutes(loop).register(routes);
+        routes.addAll(new LogRoutes(logs).routes());
+        return routes;
     }
 }

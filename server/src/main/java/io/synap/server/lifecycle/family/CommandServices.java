@@ -19,8 +19,12 @@ import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
+import io.synap.server.lifecycle.extension.AccessRecordWriter;
 import io.synap.server.lifecycle.extension.LogAnalysisService;
 import io.synap.server.transport.embedded.EmbeddedCommandProvider;
+import io.synap.server.transport.http.HttpCommandProvider;
+import io.synap.server.transport.http.HttpRoutes;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dependencies of all command handlers, shared by all event loops and transports. Thread-safe.
@@ -58,7 +62,7 @@ public record CommandServices(
         LogAnalysisService logs,
         CompletionPublisher.Reports reports,
         CollectionHandlerRegistry.Shared collections)
-        implements EmbeddedCommandProvider {
+        implements EmbeddedCommandProvider, HttpCommandProvider {
     @Override
     public void register(CommandExecutor loop, CommandMetricsRecorder metrics) {
         var _ = new CommandFamilies(loop, this, metrics);
@@ -67,5 +71,15 @@ public record CommandServices(
     @Override
     public void sweepPresence() {
         var _ = rooms.presence().sweep();
+    }
+
+    @Override
+    public HttpRoutes routes(CommandExecutor loop, CommandMetricsRecorder metrics) {
+        return new CommandFamilies(loop, this, metrics).routes();
+    }
+
+    @Override
+    public @Nullable AccessRecordWriter accessRecords() {
+        return logs.accessRecords();
     }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
@@ -31,12 +32,8 @@ public final class CommandEnvelopeRoutes {
         this.commands = commands;
     }
 
-    public List<HttpRoute> routes() {
-        HttpRoute route = HttpRoute.post("/api/v1/command", this::execute)
-                .command("server.call", "Execute any command by name.")
-                .answers("success:boolean request_id:string payload:any error:any code:any ignored?:array"
-                        + " replicas?:integer");
-        return List.of(route);
+    public void register(HttpRoutes routes) {
+        routes.add(ServerDescriptors.COMMAND_ROUTE, this::execute);
     }
 
     private void execute(HttpServerExchange exchange) {

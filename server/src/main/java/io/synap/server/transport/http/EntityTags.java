@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
  * those of values as bare bytes have {@link #RAW} behind it: to a cache the two forms of a key are not the same, to a
  * write they are. Thread-safe. Versions begin with 1, so 0 stands for an absent key.
  */
-final class EntityTags {
-    static final String RAW = "-raw";
+public final class EntityTags {
+    public static final String RAW = "-raw";
     private static final String WEAK = "W/";
 
     private record Tag(String opaque, boolean weak) {
@@ -29,23 +29,23 @@ final class EntityTags {
 
     private EntityTags() {}
 
-    static boolean isAny(String header) {
+    public static boolean isAny(String header) {
         return header.strip().equals("*");
     }
 
     /** Whether If-None-Match names the version of what is there, whatever form: by weak comparison. */
-    static boolean names(String header, long version) {
+    public static boolean names(String header, long version) {
         return isAny(header) || parse(header).stream().anyMatch(tag -> tag.is(version));
     }
 
     /** Whether If-None-Match names the form that would be sent: a client has that one already. */
-    static boolean names(String header, long version, String form) {
+    public static boolean names(String header, long version, String form) {
         return isAny(header)
                 || parse(header).stream().anyMatch(tag -> tag.opaque().equals(version + form));
     }
 
     /** Whether If-Match names the version of what is there: by strong comparison. */
-    static boolean allows(String header, long version) {
+    public static boolean allows(String header, long version) {
         return isAny(header) || parse(header).stream().anyMatch(tag -> !tag.weak() && tag.is(version));
     }
 
@@ -55,7 +55,7 @@ final class EntityTags {
      *
      * @throws SynapException VERSION_MISMATCH when no tag can hold
      */
-    static long expected(String header, LongSupplier present) {
+    public static long expected(String header, LongSupplier present) {
         List<Tag> tags = parse(header);
         if (tags.size() > 1) {
             long now = present.getAsLong();

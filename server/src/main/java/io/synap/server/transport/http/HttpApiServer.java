@@ -5,7 +5,6 @@ import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.socket.SharedEphemeralPorts;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.lifecycle.family.CommandServices;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -40,7 +39,7 @@ public final class HttpApiServer {
             int loops,
             OriginGuard origins,
             TrustedProxies proxies,
-            CommandServices services,
+            HttpCommandProvider services,
             HttpLimits limits,
             HttpMetricsRecorder metrics,
             CommandMetricsRecorder calls,

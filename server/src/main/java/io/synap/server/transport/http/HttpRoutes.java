@@ -1,29 +1,67 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.core.dispatch.CommandExecutor;
-import io.synap.server.lifecycle.family.CommandFamilies;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.SubscriptionRoute;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
-/** All routes of one event loop, except those of event transports and of the OpenAPI document. Stateless. */
-final class HttpRoutes {
-    private HttpRoutes() {}
+/** Binds the routes that the commands declare to their handlers. Confined to one event loop. */
+public final class HttpRoutes {
+    private final CommandRegistry commands;
+    private final List<SubscriptionRoute> subscriptions;
+    private final Map<Route, RouteHandler> handlers = new HashMap<>();
+    private final List<HttpRoute> bound = new ArrayList<>();
 
-    static List<HttpRoute> of(CommandExecutor loop, CommandFamilies families) {
-        List<HttpRoute> routes = new ArrayList<>();
-        routes.addAll(KvRoutes.of(families.kv()));
-        routes.addAll(CollectionRoutes.of(families.collections().rows()));
-        routes.addAll(StreamRoutes.of(families.streams()));
-        routes.addAll(QueueRoutes.of(families.queues()));
-        routes.addAll(TopicRoutes.of(families.topics(), loop.commands()));
-        routes.addAll(PubSubRoutes.of(families.channels()));
-        routes.addAll(ChangeFeedRoutes.routes());
-        routes.addAll(PresenceRoutes.routes());
-        routes.addAll(AccountRoutes.of(families.accounts()));
-        routes.addAll(new LogRoutes(families.logs()).routes());
-        routes.addAll(new SystemRoutes(families.system()).routes());
-        routes.addAll(new PerformanceRoutes(families.performance().monitor()).routes());
-        routes.addAll(new CommandEnvelopeRoutes(loop).routes());
-        return routes;
+    public HttpRoutes(CommandRegistry commands, List<SubscriptionRoute> subscriptions) {
+        this.commands = commands;
+        this.subscriptions = subscriptions;
+    }
+
+    /** Sets a handler that needs the HTTP exchange. All other routes have theirs in the registry. */
+    public HttpRoutes add(Route route, RouteHandler handler) {
+        handlers.put(route, handler);
+        return this;
+    }
+
+    /** Adds routes that no command declares. */
+    public void addAll(List<HttpRoute> routes) {
+        bound.addAll(routes);
+    }
+
+    public List<SubscriptionRoute> subscriptions() {
+        return subscriptions;
+    }
+
+    /** All routes, with their aliases. */
+    public List<HttpRoute> all() {
+        List<HttpRoute> all = new ArrayList<>(bound);
+        List<HttpRoute> aliases = new ArrayList<>();
+        for (CommandSpec command : CommandCatalogue.ALL) {
+            for (Route route : command.routes()) {
+                RouteHandler own = handlers.get(route);
+                all.add(new HttpRoute(
+                        command, route, own == null ? RouteHandler.to(commands.handler(command, route)) : own));
+                if (route.hasAlias()) {
+                    aliases.add(all.getLast().at(Route.PREFIX + route.template()));
+                }
+            }
+        }
+        Map<String, List<HttpRoute>> byResource = all.stream().collect(Collectors.groupingBy(HttpRoutes::resource));
+        aliases.removeIf(alias ->
+                byResource.getOrDefault(resource(alias), List.of()).stream().anyMatch(route -> route.covers(alias)));
+        all.addAll(aliases);
+        return all;
+    }
+
+    /** The start of its path, such as {@code /api/v1/queues}. */
+    private static String resource(HttpRoute route) {
+        int end = route.template().indexOf('/', Route.PREFIX.length() + 1);
+        return end < 0 ? route.template() : route.template().substring(0, end);
     }
 }

@@ -4,8 +4,6 @@ import io.netty.channel.EventLoop;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.socket.TcpKeepAlive;
-import io.synap.server.lifecycle.family.CommandFamilies;
-import io.synap.server.lifecycle.family.CommandServices;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.http.Http2Settings;
@@ -45,10 +43,10 @@ final class HttpVerticle extends VerticleBase {
         HttpLimits limits = setup.limits();
         EventLoopExecutor loop = new EventLoopExecutor(context);
         EventLoop timers = ((ContextInternal) context).nettyEventLoop();
-        CommandServices services = setup.services();
+        HttpCommandProvider services = setup.services();
         CommandExecutor commands = new CommandExecutor(
                 services.node(), services.control(), services.limits(), setup.calls(), timers, loop);
-        CommandFamilies families = new CommandFamilies(commands, services, setup.calls());
+        HttpRoutes declared = services.routes(commands, setup.calls());
         HttpConnectionTracker connections = new HttpConnectionTracker(
                 services.clients(), services.control().authenticator(), loop, limits, setup.proxies(), setup.metrics());
         LeaderRouter route = new LeaderRouter(services.node(), vertx, context);
@@ -56,15 +54,15 @@ final class HttpVerticle extends VerticleBase {
         SubscriptionTransport.Loop own =
                 new SubscriptionTransport.Loop(vertx, timers, loop, services.node(), commands, groups);
         live = setup.live().stream().map(factory -> factory.on(own)).toList();
-        List<HttpRoute> routes = HttpRoutes.of(commands, families);
+        List<HttpRoute> routes = declared.all();
         List<HttpRoute> upgrades = new ArrayList<>();
         for (SubscriptionTransport each : live) {
-            routes = each.joinedWith(routes, families.livePaths());
-            upgrades.addAll(each.upgrades(families.livePaths()));
+            routes = each.joinedWith(routes, declared.subscriptions());
+            upgrades.addAll(each.upgrades(declared.subscriptions()));
         }
         routes = openApi.joinedWith(routes, services.admin().version());
-        HttpResponseWriter replies = new HttpResponseWriter(
-                context, limits.gzipBytesMin(), setup.metrics(), services.logs().accessRecords());
+        HttpResponseWriter replies =
+                new HttpResponseWriter(context, limits.gzipBytesMin(), setup.metrics(), services.accessRecords());
         HttpRequestDispatcher dispatcher = new HttpRequestDispatcher(
                 vertx,
                 context,
@@ -84,7 +82,7 @@ final class HttpVerticle extends VerticleBase {
             connections.sweep(now);
             dispatcher.sweep(now);
             live.forEach(each -> each.sweep(now));
-            var _ = services.rooms().presence().sweep();
+            services.sweepPresence();
         });
         HttpServerOptions options = options(setup);
         setup.tls().secure(options);

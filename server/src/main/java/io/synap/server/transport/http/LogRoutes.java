@@ -6,6 +6,7 @@ import io.synap.analysis.command.LogCommand;
 import io.synap.analysis.command.LogCommandReply;
 import io.synap.analysis.command.LogCommandRequest;
 import io.synap.protocol.command.Route;
+import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.value.NativeByteString;
@@ -22,7 +23,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** The routes that the commands of log analysis declare. Confined to one event loop. */
-final class LogRoutes {
+public final class LogRoutes {
     private static final Set<String> CREDENTIALS =
             Set.of("authorization", "proxy-authorization", "cookie", "x-synap-member");
 
@@ -52,11 +53,11 @@ final class LogRoutes {
         }
     }
 
-    LogRoutes(LogAnalysisHandlers calls) {
+    public LogRoutes(LogAnalysisHandlers calls) {
         this.calls = calls;
     }
 
-    List<HttpRoute> routes() {
+    public List<HttpRoute> routes() {
         List<HttpRoute> routes = new ArrayList<>();
         for (LogCommand command : LogCommandCatalogue.DECLARED) {
             command.routes().forEach(declared -> routes.add(route(command, declared)));
@@ -66,17 +67,17 @@ final class LogRoutes {
 
     private HttpRoute route(LogCommand command, LogCommand.Route declared) {
         String path = declared.path();
-        HttpRoute route = switch (declared.method()) {
-            case "GET" -> HttpRoute.get(path);
-            case "DELETE" -> HttpRoute.delete(path);
-            case "POST" -> HttpRoute.post(path).taking(body(command));
-            case "PUT" -> HttpRoute.put(path).taking(body(command));
-            case "PATCH" -> HttpRoute.patch(path).taking(body(command));
+        Route route = switch (declared.method()) {
+            case "GET" -> Route.get(path);
+            case "DELETE" -> Route.delete(path);
+            case "POST" -> Route.post(path).body(body(command));
+            case "PUT" -> Route.put(path).body(body(command));
+            case "PATCH" -> Route.patch(path).body(body(command));
             default -> throw new IllegalArgumentException("no such method: " + declared);
         };
-        route = route.command(command.name());
         if (command.body() != LogCommand.Body.ARGUMENTS) {
-            route = route.query(route.query().withOthers());
+            route = route.query(
+                    route.queryOf(CommandCatalogue.get(command.name())).withOthers());
         }
         if (!command.media().isEmpty()) {
             route = route.answersAs(command.media().toArray(String[]::new));
@@ -88,7 +89,7 @@ final class LogRoutes {
                 .filter(segment -> segment.startsWith("{"))
                 .map(segment -> segment.substring(1, segment.length() - 1))
                 .toList();
-        return route.describedAsCommand().by(exchange -> execute(command, variables, exchange));
+        return new HttpRoute(command.name(), route, exchange -> execute(command, variables, exchange));
     }
 
     private static Route.Body body(LogCommand command) {

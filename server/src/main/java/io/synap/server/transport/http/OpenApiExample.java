@@ -3,6 +3,7 @@ package io.synap.server.transport.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.value.BoundedJsonParser;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -138,7 +139,7 @@ record OpenApiExample(
     boolean hasAlias(HttpRoute other) {
         return other.method().equals(route.method())
                 && other.dialect() == route.dialect()
-                && (other.template().equals(CompatibilityRoutes.PREFIX + route.template())
-                        || route.template().equals(CompatibilityRoutes.PREFIX + other.template()));
+                && (other.template().equals(Route.PREFIX + route.template())
+                        || route.template().equals(Route.PREFIX + other.template()));
     }
 }

@@ -26,7 +26,8 @@ final class OpenApiGenerator {
         - A list has its items in `data`. For the next page send `metadata.cursor`, which is `null` on the last one.
         - A time is in milliseconds since 1970, unless its description names another form.
         - Bytes that are not UTF-8 are returned as base64, in a field whose name ends with `_base64`.
-        - A later version can add fields to a response. A client should ignore those that it does not know.\
+        - Any byte of a name in a path can be percent-encoded.
+            - A later version can add fields to a response. A client should ignore those that it does not know.\
         """;
 
     private OpenApiGenerator() {}

@@ -24,8 +24,6 @@ import java.util.stream.Stream;
 final class OpenApiGlossary {
     private static final List<String> FILES = List.of(
             "fields",
-            "fields-collections",
-            "fields-messages",
             "fields-logs",
             "fields-requests",
             "fields-log-assistant",
@@ -44,10 +42,7 @@ final class OpenApiGlossary {
             "fields-jobs",
             "fields-trace",
             "fields-api-metrics",
-            "fields-mcp",
-            "fields-search",
-            "fields-performance",
-            "fields-server");
+            "fields-search");
     private static final String EVERYWHERE = "*";
     private static final String ANY = "any";
 

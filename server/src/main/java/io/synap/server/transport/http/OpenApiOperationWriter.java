@@ -10,20 +10,19 @@ import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.transport.http.OpenApiExample.Content;
 import io.synap.server.transport.http.OpenApiGlossary.Place;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -32,7 +31,6 @@ import java.util.stream.Collectors;
 final class OpenApiOperationWriter {
     private static final String PROBLEM = "application/problem+json";
     private static final String BYTES = "application/octet-stream";
-    private static final Set<String> LONG_COMMANDS = Set.of("server.save", "server.backup");
     private static final String FILTERS = "Each field is a filter, also with an operator: `FIELD__ne`, `__gt`,"
             + " `__gte`, `__lt`, `__lte`, `__in`, `__like`, `__ilike`, `__startswith`, `__endswith`, `__isnull`,"
             + " `__isnotnull`. ";
@@ -84,8 +82,9 @@ final class OpenApiOperationWriter {
     }
 
     private boolean hasFilters() {
-        return route.query().fields().stream()
-                .anyMatch(field -> field.type().kind().equals("any"));
+        return route.query().knows("field__in")
+                && route.query().fields().stream()
+                        .anyMatch(field -> field.type().kind().equals("any"));
     }
 
     private void addParameters() {
@@ -106,7 +105,7 @@ final class OpenApiOperationWriter {
         if (route.conditional()) {
             share("header", "If-Match", "If-None-Match");
         }
-        if (LONG_COMMANDS.contains(command.name())) {
+        if (command.has(CommandTrait.RESPONDS_ASYNC)) {
             share("header", "Prefer");
         }
         boolean isGet = route.method().equals(HttpMethod.GET);
@@ -116,7 +115,7 @@ final class OpenApiOperationWriter {
             share("query", DurabilityRequirement.REPLICAS, DurabilityRequirement.TIMEOUT);
         }
         if ((isGet && command.needsData() && !route.changes() && !route.isPublic())
-                || LeaderForwardingPolicy.isSignIn(command)) {
+                || command.has(CommandTrait.SIGN_IN)) {
             share("query", QueryString.STALE);
         }
     }
@@ -137,7 +136,9 @@ final class OpenApiOperationWriter {
     private ObjectNode parameter(Field field, String in, String scope) {
         boolean inPath = in.equals("path");
         // The filters of a list have no type of their own. They compare the field of the response, written as text.
-        boolean isFilter = !inPath && !scope.isEmpty() && field.type().kind().equals("any");
+        boolean isFilter = (!inPath || !field.description().isEmpty())
+                && !scope.isEmpty()
+                && field.type().kind().equals("any");
         ObjectNode schema = !field.description().isEmpty()
                 ? fields.field(field, true)
                 : fields.glossary.field(field, inPath ? Place.PATH : Place.REQUEST, scope);

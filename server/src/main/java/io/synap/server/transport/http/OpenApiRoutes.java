@@ -1,5 +1,8 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,17 +17,17 @@ final class OpenApiRoutes {
     /** These routes, and those of the document. */
     List<HttpRoute> joinedWith(List<HttpRoute> others, String version) {
         List<HttpRoute> all = new ArrayList<>(others);
-        List<HttpRoute> own = new ArrayList<>();
-        for (String path : List.of("/openapi.json", "/doc")) {
-            own.add(HttpRoute.get(
-                            path, exchange -> exchange.await(document(all, version), body -> body.answer(exchange)))
-                    .command("server.openapi", "This document.")
+        RouteHandler handler = exchange -> exchange.await(document(all, version), body -> body.answer(exchange));
+        for (String path : List.of("/openapi.json", "/doc", Route.PREFIX + "/openapi.json", Route.PREFIX + "/doc")) {
+            Route route = Route.get(path)
+                    .about("This document.")
+                    .answers(FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The OpenAPI document."))
                     .answersAs("application/vnd.oai.openapi+json")
-                    .withPreconditions());
+                    .withPreconditions();
+            all.add(new HttpRoute("server.openapi", route, handler));
         }
-        own.forEach(route -> all.addAll(List.of(route, route.at(CompatibilityRoutes.PREFIX + route.template()))));
         all.addAll(REFERENCE.routes("/reference", "A page that shows this document, and sends requests."));
-        all.add(REFERENCE.page(CompatibilityRoutes.PREFIX + "/reference", "The same as /reference."));
+        all.add(REFERENCE.page(Route.PREFIX + "/reference", "The same as /reference."));
         return all;
     }
 

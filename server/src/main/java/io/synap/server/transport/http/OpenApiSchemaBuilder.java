@@ -77,8 +77,10 @@ final class OpenApiSchemaBuilder {
 
     private ObjectNode anyOf(List<JsonType> alternatives, boolean inRequest) {
         JsonType first = alternatives.getFirst();
-        if (first instanceof JsonType.Scalar && alternatives.equals(List.of(first, JsonType.NULL))) {
-            return ofKind(first).set("type", named.arrayNode().add(first.kind()).add("null"));
+        boolean isScalar = first instanceof JsonType.Scalar || first instanceof JsonType.Range;
+        if (isScalar && alternatives.equals(List.of(first, JsonType.NULL))) {
+            return schema(first, inRequest)
+                    .set("type", named.arrayNode().add(first.kind()).add("null"));
         }
         ArrayNode all = named.arrayNode();
         alternatives.forEach(each -> all.add(schema(each, inRequest)));

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.core.admin.AdminFields;
 import io.synap.server.core.profile.Profiler;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -12,23 +13,15 @@ final class ProfileRoute {
 
     private ProfileRoute() {}
 
-    static HttpRoute route() {
-        return HttpRoute.post("/api/v1/profile", ProfileRoute::record)
-                .command("server.profile")
-                .query("duration_ms?:integer event?:string collapsed?:boolean")
-                .answers("sampler:string unit:string started_ms:integer duration_ms:integer samples:integer"
-                        + " lost_samples:integer weight:integer methods:array flame_graph:string collapsed?:string");
-    }
-
-    private static void record(HttpServerExchange exchange) {
+    static void record(HttpServerExchange exchange) {
         RequestParameters query = exchange.query();
-        long millis = query.integer("duration_ms", DURATION_MILLIS);
+        long millis = query.integer(AdminFields.DURATION_MS, DURATION_MILLIS);
         if (millis < Profiler.DURATION_MILLIS_MIN || millis > Profiler.DURATION_MILLIS_MAX) {
             throw JsonObjectReader.invalid("'duration_ms' must be from " + Profiler.DURATION_MILLIS_MIN + " to "
                     + Profiler.DURATION_MILLIS_MAX + " (5 minutes)");
         }
-        String event = Objects.requireNonNullElse(query.textOrNull("event"), "cpu");
-        Profiler profiler = new Profiler(event, Duration.ofMillis(millis), query.flag("collapsed"));
+        String event = Objects.requireNonNullElse(query.textOrNull(AdminFields.EVENT), "cpu");
+        Profiler profiler = new Profiler(event, Duration.ofMillis(millis), query.flag(AdminFields.COLLAPSED));
         exchange.await(profiler.start(), json -> exchange.out().raw(json));
         exchange.onDisconnect(profiler::cancel);
     }

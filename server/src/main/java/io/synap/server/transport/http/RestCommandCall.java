@@ -15,9 +15,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /** A command that arrived at a REST route. */
-final class RestCommandCall extends HttpCommandCall {
+public final class RestCommandCall extends HttpCommandCall {
     /** @param first the position of the command's first name among the variable parts */
-    RestCommandCall(HttpServerExchange exchange, int first) {
+    public RestCommandCall(HttpServerExchange exchange, int first) {
         super(exchange, first);
     }
 

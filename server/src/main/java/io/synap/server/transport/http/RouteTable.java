@@ -2,6 +2,7 @@ package io.synap.server.transport.http;
 
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
@@ -123,9 +124,9 @@ final class RouteTable {
         if (path.equals("/mcp/")) {
             return "/mcp";
         }
-        return path.startsWith(CompatibilityRoutes.PREFIX) || !path.startsWith(API + "/")
+        return path.startsWith(Route.PREFIX) || !path.startsWith(API + "/")
                 ? path
-                : CompatibilityRoutes.PREFIX + path.substring(API.length());
+                : Route.PREFIX + path.substring(API.length());
     }
 
     /** Finds the route and stores the positions of its variable parts; null if there is none. */

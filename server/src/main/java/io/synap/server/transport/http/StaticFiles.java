@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -41,19 +42,16 @@ final class StaticFiles {
 
     /** The route of the page at this path, and that of its files at {@code /FOLDER/{file}}. */
     List<HttpRoute> routes(String path, String summary) {
-        return List.of(
-                page(path, summary),
-                HttpRoute.get("/" + folder + "/{file}", this::serveNamed)
-                        .command("server.page", "A file of the page at " + path + ".")
-                        .answersAs(TYPES.values().stream().sorted().toArray(String[]::new))
-                        .withPreconditions());
+        Route files = Route.get("/" + folder + "/{file}")
+                .about("A file of the page at " + path + ".")
+                .answersAs(TYPES.values().stream().sorted().toArray(String[]::new))
+                .withPreconditions();
+        return List.of(page(path, summary), new HttpRoute("server.page", files, this::serveNamed));
     }
 
     HttpRoute page(String path, String summary) {
-        return HttpRoute.get(path, exchange -> serve(exchange, "index.html"))
-                .command("server.page", summary)
-                .answersAs("text/html")
-                .withPreconditions();
+        Route page = Route.get(path).about(summary).answersAs("text/html").withPreconditions();
+        return new HttpRoute("server.page", page, exchange -> serve(exchange, "index.html"));
     }
 
     private void serveNamed(HttpServerExchange exchange) {

@@ -1,115 +1,41 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.admin.AdminFields;
 import io.synap.server.core.admin.ServerAdmin;
-import io.synap.server.core.admin.SystemHandlers;
+import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonResultEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Routes about the server: health, information, metrics, snapshots, backups, clients. Confined to one event loop. All
- * exist under {@code /api/v1}, and some also without this prefix.
- */
-final class SystemRoutes {
-    private static final String PREFIX = "/api/v1";
+/** Serves the console, health checks, metrics, snapshots and backups. Confined to one event loop. */
+public final class SystemRoutes {
     private static final String SERVICE = "synap";
     private static final String RESPOND_ASYNC = "respond-async";
-    private static final String DONE = "success:boolean name?:string message:string request_id?:string room?:string";
     private static final StaticFiles CONSOLE = new StaticFiles("console", StaticFiles.OWN_FILES_ONLY);
 
-    private final SystemHandlers commands;
     private final ServerAdmin admin;
 
-    SystemRoutes(SystemHandlers commands) {
-        this.commands = commands;
-        this.admin = commands.admin();
+    public SystemRoutes(ServerAdmin admin) {
+        this.admin = admin;
     }
 
-    List<HttpRoute> routes() {
-        List<HttpRoute> all = new ArrayList<>(CONSOLE.routes("/", "The console."));
-        for (HttpRoute route : unprefixed()) {
-            all.add(route);
-            all.add(route.at(PREFIX + route.template()));
-        }
-        all.add(HttpRoute.get("/ready", this::ready)
-                .command("server.health", "The same as /health/ready, at the path where clients of Loki ask.")
-                .answers("status:string reason?:string"));
-        all.add(HttpRoute.put(PREFIX + "/config/{name}").taking(Route.Body.JSON).command("config.set"));
-        all.add(ProfileRoute.route());
-        all.add(HttpRoute.get(PREFIX + "/slowlog").command("slowlog.list"));
-        all.add(HttpRoute.delete(PREFIX + "/slowlog").command("slowlog.reset"));
-        all.add(HttpRoute.get(PREFIX + "/replication").command("replication.info"));
-        all.add(HttpRoute.post(PREFIX + "/replication/follow").command("replication.follow"));
-        all.add(HttpRoute.post(PREFIX + "/replication/promote").command("replication.promote"));
-        all.add(HttpRoute.get(PREFIX + "/cluster").command("cluster.status"));
-        all.add(HttpRoute.post(PREFIX + "/cluster/drain").command("cluster.drain"));
-        all.add(HttpRoute.post(PREFIX + "/cluster/remove").command("cluster.remove"));
-        all.add(HttpRoute.get(PREFIX + "/cluster/groups").command("cluster.groups"));
-        all.add(HttpRoute.post(PREFIX + "/cluster/add-group").command("cluster.add_group"));
-        all.add(HttpRoute.post(PREFIX + "/cluster/remove-group").command("cluster.remove_group"));
-        all.add(HttpRoute.post(PREFIX + "/cluster/move").command("cluster.move"));
-        all.add(HttpRoute.post(PREFIX + "/cluster/take-over").command("cluster.take_over"));
-        return all;
-    }
-
-    private List<HttpRoute> unprefixed() {
-        return List.of(
-                HttpRoute.get("/health", this::health)
-                        .command("server.health", "Whether the server is healthy, with its version.")
-                        .answers("status:string service:string version:string uptime_ms:integer ready:boolean"
-                                + " reason?:string"),
-                HttpRoute.get("/health/live", this::live)
-                        .command("server.health", "Whether the process is running.")
-                        .answers("status:string"),
-                HttpRoute.get("/health/ready", this::ready)
-                        .command(
-                                "server.health",
-                                "Whether requests can be served: 200, or 503 with the reason. A full disk is reported"
-                                        + " too, at 200.")
-                        .answers("status:string reason?:string"),
-                HttpRoute.get("/info", RouteHandler.to(commands::info))
-                        .command("info", "Information about the server, or one section of it.")
-                        .query("section?:string"),
-                HttpRoute.get("/metrics", this::metrics)
-                        .command("server.metrics", "Metrics in Prometheus' text format.")
-                        .answersAs("text/plain"),
-                HttpRoute.post("/snapshot", this::snapshot)
-                        .command(
-                                "server.save",
-                                "Take a snapshot now; answered when it is on disk, or 202 with Prefer: respond-async.")
-                        .answers(DONE),
-                HttpRoute.post("/backups", this::backup)
-                        .command(
-                                "server.backup",
-                                "Back up into the folder backups of the data directory; answered when it is verified,"
-                                        + " or 202 with Prefer: respond-async.")
-                        .query("name:string")
-                        .answers(DONE),
-                HttpRoute.get("/config", RouteHandler.to(commands::settings))
-                        .command("config.show", "The settings in force, and where they come from.")
-                        .answers("settings:array count:integer"),
-                HttpRoute.post("/config/reload", RouteHandler.to(commands::reload))
-                        .command(
-                                "config.reload",
-                                "Read the configuration file again. The answer lists what has changed; applied is false"
-                                        + " for settings that need a restart.")
-                        .answers("settings:array count:integer"),
-                HttpRoute.get("/clients", RouteHandler.to(commands::clients))
-                        .command("client.list", "The connections of all transports.")
-                        .answers("clients:array count:integer"),
-                HttpRoute.delete("/clients/{id}", RouteHandler.to(commands::disconnect))
-                        .command("client.kill", "Disconnect the client of any transport that has this id in the list.")
-                        .answers("disconnected:boolean"));
+    public void register(HttpRoutes routes) {
+        routes.addAll(CONSOLE.routes("/", "The console."));
+        routes.add(ServerDescriptors.HEALTH_ROUTE, this::health)
+                .add(ServerDescriptors.LIVE_ROUTE, this::live)
+                .add(ServerDescriptors.READY_ROUTE, this::ready)
+                .add(ServerDescriptors.LOKI_READY_ROUTE, this::ready)
+                .add(ServerDescriptors.METRICS_ROUTE, this::metrics)
+                .add(ServerDescriptors.SNAPSHOT_ROUTE, this::snapshot)
+                .add(ServerDescriptors.BACKUP_ROUTE, this::backup)
+                .add(ServerDescriptors.PROFILE_ROUTE, ProfileRoute::record);
     }
 
     private void health(HttpServerExchange exchange) {
@@ -164,7 +90,7 @@ final class SystemRoutes {
     }
 
     private void backup(HttpServerExchange exchange) {
-        String name = exchange.query().textOrNull("name");
+        String name = exchange.query().textOrNull(AdminFields.NAME);
         if (name == null) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
         }

@@ -1,5 +1,16 @@
 package io.synap.server.transport.mcp;
 
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.ofValue;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.mapOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,6 +20,8 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.SubscriptionRoute;
@@ -24,6 +37,20 @@ import java.util.stream.Stream;
 
 /** {@code POST /mcp}: the methods of the protocol. Each request gets one JSON object as its answer. Confined to one event loop. */
 public final class McpRoutes implements SubscriptionTransport {
+    private static final Field READ_ONLY = flag("read_only", "Offers only the tools that change nothing.");
+    private static final Field TOOL_SET = string(
+                    "tools", "Offers only the tools for logs, or only those for keys, queues and rooms.")
+            .oneOf("logs", "data");
+    private static final Route ROUTE = Route.post("/mcp")
+            .query(optional(READ_ONLY, TOOL_SET))
+            .reads(ofValue(mapOf(ANY), "A request or a notification of JSON-RPC 2.0."))
+            .answers(
+                    string("jsonrpc", "Always 2.0."),
+                    optional(
+                            field("id", anyOf(STRING, INTEGER), "The id of the request."),
+                            map("result", ANY, "The result of the method."),
+                            map("error", ANY, "The error of JSON-RPC, with code and message.")));
+
     /** The lists change only with the caller's grants or the node's role. */
     private static final long LISTS_CACHED_MILLIS = 60_000;
 
@@ -49,10 +76,7 @@ public final class McpRoutes implements SubscriptionTransport {
 
     @Override
     public List<HttpRoute> joinedWith(List<HttpRoute> routes, List<SubscriptionRoute> paths) {
-        HttpRoute own = HttpRoute.post("/mcp", this::handle)
-                .command("server.mcp")
-                .query("read_only?:boolean tools?:string")
-                .answers("jsonrpc:string id?:any result?:object error?:any");
+        HttpRoute own = new HttpRoute("server.mcp", ROUTE, this::handle);
         return Stream.concat(routes.stream(), Stream.of(own)).toList();
     }
 
@@ -96,8 +120,8 @@ public final class McpRoutes implements SubscriptionTransport {
 
     /** The tools that the options in the URL leave. */
     private static Predicate<McpTool> offered(HttpServerExchange exchange) {
-        boolean readOnly = exchange.query().flag("read_only");
-        Predicate<McpTool> chosen = switch (exchange.query().textOrNull("tools")) {
+        boolean readOnly = exchange.query().flag(READ_ONLY);
+        Predicate<McpTool> chosen = switch (exchange.query().textOrNull(TOOL_SET)) {
             case null -> _ -> true;
             case "logs" -> tool -> tool.command().family() == CommandFamily.LOGS;
             case "data" -> tool -> tool.command().family() != CommandFamily.LOGS;

@@ -1,5 +1,6 @@
 package io.synap.server.transport.sse;
 
+import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.HeapLimit;
@@ -37,16 +38,12 @@ public final class SseRoutes implements SubscriptionTransport {
     }
 
     private void add(List<HttpRoute> all, SubscriptionRoute path) {
-        HttpRoute route = HttpRoute.get(path.template(), handler(path))
-                .command(path.command(), path.about())
-                .answersAs(MEDIA)
-                .inDialect(path.dialect())
-                .changing()
-                .behind(exchange -> {
-                    SubscriptionPrechecks.connect(exchange, path);
-                    return true;
-                });
-        HttpRoute own = path.query().isEmpty() ? route : route.query(path.query());
+        Route route = path.route().answersAs(MEDIA).changing();
+        HttpRoute own = new HttpRoute(path.command(), route, handler(path)).behind(exchange -> {
+            SubscriptionPrechecks.connect(exchange, path);
+            return true;
+        });
+
         for (int i = 0; i < all.size(); i++) {
             HttpRoute other = all.get(i);
             if (other.covers(own) && own.covers(other) && other.dialect() == own.dialect()) {

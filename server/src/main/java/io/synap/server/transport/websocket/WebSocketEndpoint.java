@@ -2,7 +2,9 @@ package io.synap.server.transport.websocket;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -71,22 +73,24 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         List<HttpRoute> routes = new ArrayList<>();
         add(
                 routes,
-                HttpRoute.get("/ws", exchange -> upgrade(exchange, null, FieldSchema.NONE, false))
-                        .command("server.connect", "Commands and subscriptions."));
+                new HttpRoute(
+                        "server.connect",
+                        Route.get("/ws").about("Commands and subscriptions."),
+                        exchange -> upgrade(exchange, null, FieldSchema.NONE, false)));
         if (settings.echo()) {
             add(
                     routes,
-                    HttpRoute.get("/ws/echo", exchange -> upgrade(exchange, null, FieldSchema.NONE, true))
-                            .command("server.connect", "Sends back each message."));
+                    new HttpRoute(
+                            "server.connect",
+                            Route.get("/ws/echo").about("Sends back each message."),
+                            exchange -> upgrade(exchange, null, FieldSchema.NONE, true)));
         }
         for (SubscriptionRoute path : paths) {
             if (path.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query = path.query().and(FieldSchema.of("credit?:integer"));
+                FieldSchema query = path.query().and(CommonFields.CREDIT.optional());
                 add(
                         routes,
-                        HttpRoute.get(path.template(), exchange -> upgrade(exchange, path, query, false))
-                                .command(path.command(), path.about())
-                                .inDialect(path.dialect())
+                        new HttpRoute(path.command(), path.route(), exchange -> upgrade(exchange, path, query, false))
                                 .behind(exchange -> isKnown(exchange, path, query)));
             }
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
+import io.synap.protocol.command.Route;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
@@ -416,7 +417,10 @@ final class OpenApiContractTest {
     }
 
     private JsonNode get(String address, String path) {
-        return client.send(address, KEY, new Request(HttpRoute.get(path), Map.of(), NOTHING))
+        return client.send(
+                        address,
+                        KEY,
+                        new Request(new HttpRoute("server.page", Route.get(path), _ -> {}), Map.of(), NOTHING))
                 .body()
                 .value();
     }

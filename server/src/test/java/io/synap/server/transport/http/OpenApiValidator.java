@@ -8,6 +8,7 @@ import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaValidatorsConfig;
 import com.networknt.schema.SpecVersion;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.Route;
 import io.synap.server.transport.http.OpenApiExample.Content;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,16 +68,17 @@ final class OpenApiValidator {
         List<HttpRoute> routes = new ArrayList<>();
         document.get("paths")
                 .forEachEntry((path, item) -> item.forEachEntry((method, operation) -> {
-                    HttpRoute route = switch (method) {
-                        case "get" -> HttpRoute.get(path);
-                        case "put" -> HttpRoute.put(path);
-                        case "post" -> HttpRoute.post(path);
-                        case "patch" -> HttpRoute.patch(path);
-                        default -> HttpRoute.delete(path);
+                    Route route = switch (method) {
+                        case "get" -> Route.get(path);
+                        case "put" -> Route.put(path);
+                        case "post" -> Route.post(path);
+                        case "patch" -> Route.patch(path);
+                        default -> Route.delete(path);
                     };
                     boolean isShort =
                             operation.at("/responses/default/$ref").asText().contains("ShortError");
-                    routes.add(route.inDialect(isShort ? ApiDialect.SHORT : ApiDialect.REST));
+                    routes.add(new HttpRoute(
+                            "server.page", route.inDialect(isShort ? ApiDialect.SHORT : ApiDialect.REST), _ -> {}));
                 }));
         return routes;
     }

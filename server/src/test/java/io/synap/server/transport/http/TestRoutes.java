@@ -30,12 +30,12 @@ final class TestRoutes {
     static List<HttpRoute> all() {
         DataNode node = newNode();
         CommandExecutor loop = newLoop(node);
-        return new OpenApiRoutes().joinedWith(HttpRoutes.of(loop, families(node, loop)), "1.2.3");
+        return new OpenApiRoutes().joinedWith(families(node, loop).routes().all(), "1.2.3");
     }
 
     static List<SubscriptionRoute> livePaths() {
         DataNode node = newNode();
-        return families(node, newLoop(node)).livePaths();
+        return families(node, newLoop(node)).routes().subscriptions();
     }
 
     static CommandRegistry commands() {

@@ -11,13 +11,12 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.transport.http.HttpRoutes;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Registers the handlers for collections, scripts and transactions. Confined to one event loop. */
 public final class CollectionHandlerRegistry {
-    private static final List<String> COUNTED =
-            List.of("hash", "list", "set", "sortedset", "geospatial", "bitmap", "hyperloglog");
 
     private final RespBridgeHandlers rows;
 
@@ -41,8 +40,7 @@ public final class CollectionHandlerRegistry {
             commands.add(name, call -> rows.general(spec, call));
         }
         commands.add("script.flush", rows::flushScripts).add("script.kill", rows::killScript);
-        for (String family : COUNTED) {
-            CommandSpec spec = CommandCatalogue.get(family + ".stats");
+        for (CommandSpec spec : CollectionDescriptors.STATISTICS) {
             commands.add(spec.name(), call -> {
                 PendingReply client = loop.current();
                 call.defer(
@@ -52,8 +50,10 @@ public final class CollectionHandlerRegistry {
         new TransactionHandlers(loop, limits, rows, shared.transactions()).register();
     }
 
-    public RespBridgeHandlers rows() {
-        return rows;
+    public void register(HttpRoutes routes) {
+        for (RespCommandMapping row : RespCommandMappings.ALL) {
+            row.endpoints().forEach(each -> routes.add(each.route(), new CollectionHttpHandler(rows, each)));
+        }
     }
 
     /** The estimate of a HyperLogLog; 0 for a string that only begins like one. */

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.table.FieldType;
 import io.synap.protocol.table.RespCommandMapping;
-import io.synap.protocol.table.RespCommandMapping.Field;
+import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.value.JsonObjectReader;
@@ -79,7 +79,7 @@ final class JsonToRespTranslator {
         return values.getOrDefault(field, List.of());
     }
 
-    private void read(Field field) {
+    private void read(Argument field) {
         List<byte[]> found = new ArrayList<>(1);
         if (field.type() == FieldType.VALUE
                 && field.name().equals("value")
@@ -109,7 +109,7 @@ final class JsonToRespTranslator {
                 case RespCommandMapping.Length length ->
                     step.add(ascii(Integer.toString(of(length.field()).size())));
                 case RespCommandMapping.Group group -> add(isGiven(group) ? group.parts() : List.of(), step);
-                case Field field -> {
+                case Argument field -> {
                     if (!field.otherwise().isEmpty()) {
                         values.putIfAbsent(field.name(), List.of(ascii(field.otherwise())));
                     }
@@ -122,10 +122,10 @@ final class JsonToRespTranslator {
     private boolean isGiven(Part part) {
         return part instanceof RespCommandMapping.Group group
                 ? group.parts().stream().anyMatch(this::isGiven)
-                : part instanceof Field field && field.type() != FieldType.KEY && values.containsKey(field.name());
+                : part instanceof Argument field && field.type() != FieldType.KEY && values.containsKey(field.name());
     }
 
-    private void convert(Field field, String name, JsonNode node, List<byte[]> to) {
+    private void convert(Argument field, String name, JsonNode node, List<byte[]> to) {
         switch (field.type()) {
             case KEY, TEXT -> to.add(text(name, node, scratch));
             case VALUE -> to.add(value(node, scratch));

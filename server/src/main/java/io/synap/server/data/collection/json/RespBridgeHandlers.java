@@ -4,6 +4,7 @@ import io.synap.engine.family.DataTypeStore.Kind;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -121,7 +122,7 @@ public final class RespBridgeHandlers {
             }
             new RespToJsonTranslator(out, row, arguments, scratch).write(value);
         };
-        long waitMillis = spec.waits() ? payload.integer("wait_ms", 0) : 0;
+        long waitMillis = spec.waits() ? payload.integer(CommonFields.WAIT_MS, 0) : 0;
         if (waitMillis > 0 && !access.isInTransaction()) {
             call.poll(Kind.KEY, arguments.keys(), waitMillis, (out, last) -> attempt(job, out, last, writer));
         } else {
@@ -182,7 +183,7 @@ public final class RespBridgeHandlers {
 
     List<byte[]> generalArguments(JsonObjectReader payload) {
         List<byte[]> arguments = new ArrayList<>();
-        payload.array("args", limits.batchMax())
+        payload.array(CollectionDescriptors.ARGS, limits.batchMax())
                 .forEach(each -> arguments.add(JsonToRespTranslator.value(each, scratch)));
         return arguments;
     }

@@ -1,6 +1,7 @@
 package io.synap.server.data.stream.event;
 
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
@@ -9,6 +10,7 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
+import io.synap.server.data.stream.StreamFields;
 import java.nio.charset.StandardCharsets;
 
 /** Handles the commands that find related events in all rooms. Confined to one event loop. */
@@ -28,23 +30,23 @@ public final class EventCorrelationHandlers {
 
     private void correlated(CommandCall call) {
         RequestParameters query = call.arguments();
-        String correlation = query.textOrNull("correlation_id");
+        String correlation = query.textOrNull(StreamFields.CORRELATION_ID);
         if (correlation == null) {
             throw JsonObjectReader.invalid("'correlation_id' is missing");
         }
-        causes.everywhere(call, correlation, query.textOrNull("cursor"), store.limit(query));
+        causes.everywhere(call, correlation, query.textOrNull(CommonFields.CURSOR), store.limit(query));
     }
 
     private void descendants(CommandCall call) {
-        call.name(0, id, "id");
+        call.name(0, id, StreamFields.ID.name());
         String event = RoomIdentity.text(RoomIdentity.unescaped(id.toArray()));
         RoomIdentity.GlobalEventId place = RoomIdentity.GlobalEventId.parse(event);
         store.room.set(RoomIdentity.unescaped(place.room().getBytes(StandardCharsets.UTF_8)));
         call.allowed().require(store.room);
         store.with(room -> requireExisted(room, place));
         RequestParameters query = call.arguments();
-        CausationTreeSearch all =
-                new CausationTreeSearch(store, call.allowed(), event, query.textOrNull("cursor"), store.limit(query));
+        CausationTreeSearch all = new CausationTreeSearch(
+                store, call.allowed(), event, query.textOrNull(CommonFields.CURSOR), store.limit(query));
         var _ = ListPagination.begin(call);
         if (!all.write(call.out())) {
             call.defer(all);

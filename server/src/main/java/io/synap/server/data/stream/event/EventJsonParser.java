@@ -3,15 +3,14 @@ package io.synap.server.data.stream.event;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EventFields;
-import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ValueJson;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
 import java.util.Arrays;
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A string is stored without quotes, any other JSON value as compact JSON text.
  */
 public final class EventJsonParser {
-    static final FieldSchema KNOWN = CommandCatalogue.get("stream.publish").takes();
 
     private static final int[] METADATA = {
         EventFields.CORRELATION_ID,
@@ -66,9 +64,9 @@ public final class EventJsonParser {
     void add(JsonObjectReader event, boolean published, @Nullable String traceparent) {
         beginEvent(event);
         count = 0;
-        put(EventFields.EVENT, event, event.has("event") ? "event" : "event_type");
+        put(EventFields.EVENT, event, event.has(StreamFields.EVENT) ? "event" : "event_type");
         data(event);
-        put(EventFields.KEY, event, "key");
+        put(EventFields.KEY, event, StreamFields.KEY.name());
         headers(event, traceparent);
         metadata(event, published);
         others(event);
@@ -78,11 +76,11 @@ public final class EventJsonParser {
     }
 
     private void headers(JsonObjectReader event, @Nullable String traceparent) {
-        boolean own = event.has("headers");
+        boolean own = event.has(StreamFields.HEADERS);
         if (!own && traceparent == null) {
             return;
         }
-        JsonNode given = own ? event.any("headers") : JsonNodeFactory.instance.objectNode();
+        JsonNode given = own ? event.any(StreamFields.HEADERS) : JsonNodeFactory.instance.objectNode();
         if (!(given instanceof ObjectNode headers)) {
             throw JsonObjectReader.invalid("field 'headers' must be an object");
         }
@@ -93,7 +91,7 @@ public final class EventJsonParser {
     }
 
     private void beginEvent(JsonObjectReader event) {
-        String wanted = event.textOrNull("stream_id");
+        String wanted = event.textOrNull(StreamFields.STREAM_ID);
         if (wanted == null || wanted.equals("*")) {
             rooms.beginEvent();
             return;
@@ -122,8 +120,8 @@ public final class EventJsonParser {
     }
 
     private void data(JsonObjectReader event) {
-        String encoded = event.textOrNull("data_base64");
-        JsonNode data = event.find("data");
+        String encoded = event.textOrNull(StreamFields.DATA_BASE64);
+        JsonNode data = event.find(StreamFields.DATA);
         if (encoded != null && data != null) {
             throw JsonObjectReader.invalid("'data' and 'data_base64' exclude each other");
         }
@@ -140,7 +138,7 @@ public final class EventJsonParser {
     }
 
     private void metadata(JsonObjectReader event, boolean published) {
-        JsonObjectReader nested = event.object("metadata");
+        JsonObjectReader nested = event.object(StreamFields.METADATA);
         if (!published) {
             nested.only(METADATA_NAMES);
         }
@@ -159,7 +157,7 @@ public final class EventJsonParser {
     }
 
     private void others(JsonObjectReader event) {
-        JsonNode others = event.find("fields");
+        JsonNode others = event.find(StreamFields.FIELDS);
         if (others == null || others.isNull()) {
             return;
         }

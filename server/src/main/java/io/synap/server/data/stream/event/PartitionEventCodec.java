@@ -1,13 +1,13 @@
 package io.synap.server.data.stream.event;
 
 import io.synap.engine.StorageEngine;
-import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.operation.EventFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** The events of a topic's partitions, which are rooms. Confined to one event loop. */
 public final class PartitionEventCodec {
     private static final int PAGE_EVENTS_MAX = 1000;
-    private static final FieldSchema KNOWN =
-            EventJsonParser.KNOWN.and(FieldSchema.of("event_type?:string partition_id?:integer"));
 
     /** @param room the name of the partition's room; callers must not change it */
     @SuppressWarnings("ArrayRecordComponent") // The room's name is not compared.
@@ -53,7 +51,7 @@ public final class PartitionEventCodec {
         store.room.set(room);
         store.commands().beginAppend(store.room, false);
         for (JsonObjectReader event : events) {
-            input.add(published ? event : event.only(KNOWN), published, traceparent);
+            input.add(published ? event : event.only(StreamFields.NEW_TOPIC_EVENT), published, traceparent);
         }
         return store.commands().endAppend();
     }

@@ -5,6 +5,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.StreamFields;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +21,12 @@ public final class RoomSettingsJson {
 
     public static Settings read(JsonObjectReader fields) {
         JsonObjectReader retention =
-                JsonObjectReader.of(fields.find("retention")).only(RETENTION);
+                JsonObjectReader.of(fields.find(StreamFields.RETENTION)).only(RETENTION);
         return new Settings(
-                bound(retention, "count"), bound(retention, "bytes"), bound(retention, "age_ms"), compacted(fields));
+                bound(retention, StreamFields.RETENTION_COUNT.name()),
+                bound(retention, StreamFields.BYTES.name()),
+                bound(retention, StreamFields.AGE_MS.name()),
+                compacted(fields));
     }
 
     private static @Nullable Long bound(JsonObjectReader retention, String name) {
@@ -38,7 +42,7 @@ public final class RoomSettingsJson {
     }
 
     public static @Nullable Boolean compacted(JsonObjectReader fields) {
-        String compaction = fields.textOrNull("compaction");
+        String compaction = fields.textOrNull(StreamFields.COMPACTION);
         return switch (compaction) {
             case null -> null;
             case "none" -> false;

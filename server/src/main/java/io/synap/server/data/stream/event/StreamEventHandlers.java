@@ -13,6 +13,8 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.StreamDescriptors;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import java.util.List;
 
@@ -32,14 +34,15 @@ public final class StreamEventHandlers {
         registry.add("stream.mpublish", this::publishSeveral)
                 .add("stream.read", this::read)
                 .add("stream.get", this::get)
-                .add("stream.xdel", this::remove);
+                .add("stream.xdel", this::remove)
+                .add(StreamDescriptors.PUBLISH_ROUTE, this::publish);
     }
 
-    public void publish(CommandCall call) {
+    private void publish(CommandCall call) {
         JsonObjectReader fields = store.roomToPublish(call, given -> given.has("events"));
         ResultEncoder out = call.out();
         String room = RoomIdentity.text(store.room.toArray());
-        if (!fields.has("events")) {
+        if (!fields.has(StreamFields.EVENTS)) {
             OperationOutcome outcome = publishing.one(fields, false, call.traceparent());
             out.beginObject();
             publishing.ids(out, new RoomIdentity(room, outcome.version()), outcome, 0);
@@ -55,7 +58,7 @@ public final class StreamEventHandlers {
 
     private void publishSeveral(CommandCall call, JsonObjectReader fields) {
         String room = RoomIdentity.text(store.room.toArray());
-        JsonNode events = fields.array("events", store.batchMax());
+        JsonNode events = fields.array(StreamFields.EVENTS, store.batchMax());
         if (events.isEmpty()) {
             throw JsonObjectReader.invalid("field 'events' is empty");
         }
@@ -74,21 +77,22 @@ public final class StreamEventHandlers {
         var _ = store.roomToRead(call);
         RequestParameters query = call.arguments();
         int limit = store.limit(query);
-        String correlation = query.textOrNull("correlation_id");
+        String correlation = query.textOrNull(StreamFields.CORRELATION_ID);
         if (correlation != null) {
             reject(query, "with correlation_id", "from", "wait_ms", "reverse");
-            causes.inRoom(call, correlation, query.textOrNull("cursor"), limit);
+            causes.inRoom(call, correlation, query.textOrNull(StreamFields.EVENT_CURSOR), limit);
             return;
         }
         reject(query, "without correlation_id", "cursor");
-        boolean back = query.flag("reverse");
+        boolean back = query.flag(StreamFields.REVERSE);
         long wait = StreamServiceAdapter.waitMillis(query);
         if (back && wait > 0) {
             throw JsonObjectReader.invalid("'reverse' and 'wait_ms' exclude each other");
         }
         new EventPageLongPoll(
                         store,
-                        EventPageStart.parse(query.textOrNull("from"), back).by(store.access()),
+                        EventPageStart.parse(query.textOrNull(StreamFields.FROM), back)
+                                .by(store.access()),
                         back,
                         limit,
                         Data.NATURAL,
@@ -112,7 +116,7 @@ public final class StreamEventHandlers {
 
     private void get(CommandCall call) {
         var _ = store.roomToRead(call);
-        long offset = call.number(1, "offset");
+        long offset = call.number(1, StreamFields.OFFSET.name());
         RoomIdentity label = store.readOne(offset);
         store.json().write(call.out(), label, store.batch(), 0, Data.NATURAL);
         store.batch().clear();
@@ -120,7 +124,7 @@ public final class StreamEventHandlers {
 
     private void remove(CommandCall call) {
         store.room(call);
-        long offset = call.number(1, "offset");
+        long offset = call.number(1, StreamFields.OFFSET.name());
         store.requireLogCapacity(32);
         EventId id = store.with(room -> id(room, offset));
         OperationOutcome outcome = StreamServiceAdapter.checked(store.commands().remove(store.room, List.of(id)));

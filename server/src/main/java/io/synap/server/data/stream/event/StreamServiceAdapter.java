@@ -3,6 +3,7 @@ package io.synap.server.data.stream.event;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -21,6 +22,7 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.topic.TopicService;
@@ -88,14 +90,14 @@ public final class StreamServiceAdapter {
 
     /** Sets the room that a command names. */
     public void room(CommandCall call) {
-        call.key(room, "room", "name", "key");
+        call.key(room, StreamFields.ROOM.name(), "name", StreamFields.KEY.name());
         check();
         call.setMetricSubject(room);
     }
 
     /** As {@link #room(CommandCall)}, for a command that a subscribe hook can allow. */
     public NamespaceAuthorizer.NamespacePolicy roomToRead(CommandCall call) {
-        call.name(0, room, "room", "name", "key");
+        call.name(0, room, StreamFields.ROOM.name(), "name", StreamFields.KEY.name());
         check();
         NamespaceAuthorizer.NamespacePolicy terms = call.authorizer().read(call, room);
         call.setMetricSubject(room);
@@ -104,7 +106,7 @@ public final class StreamServiceAdapter {
 
     /** As {@link #room(CommandCall)}; returns the payload, see {@link NamespaceAuthorizer#publish}. */
     public JsonObjectReader roomToPublish(CommandCall call, Predicate<JsonObjectReader> isBatch) {
-        call.name(0, room, "room", "name", "key");
+        call.name(0, room, StreamFields.ROOM.name(), "name", StreamFields.KEY.name());
         check();
         JsonObjectReader payload = call.authorizer().publish(call, room, isBatch);
         call.setMetricSubject(room);
@@ -129,7 +131,7 @@ public final class StreamServiceAdapter {
 
     /** How long a command waits for events, from the argument {@code wait_ms}. */
     public static long waitMillis(RequestParameters arguments) {
-        long wait = arguments.integer("wait_ms", 0);
+        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
         if (wait < 0) {
             throw JsonObjectReader.invalid("'wait_ms' is negative");
         }

@@ -2,6 +2,7 @@ package io.synap.server.data.stream.group;
 
 import io.synap.engine.stream.RoomGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
@@ -12,6 +13,8 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.ConsumerGroupFields;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
 import java.nio.charset.StandardCharsets;
@@ -45,7 +48,7 @@ public final class ConsumerGroupAdminHandlers {
         RequestParameters arguments = call.arguments();
         int limit = store.rooms.limit(arguments);
         String room = RoomIdentity.text(store.room().toArray());
-        String cursor = arguments.textOrNull("cursor");
+        String cursor = arguments.textOrNull(CommonFields.CURSOR);
         byte[] after = cursor == null || cursor.isEmpty() ? null : cursor.getBytes(StandardCharsets.UTF_8);
         List<SharedGroupSnapshot> found = new ArrayList<>();
         boolean more = true;
@@ -79,7 +82,7 @@ public final class ConsumerGroupAdminHandlers {
     private void put(CommandCall call) {
         store.names(call);
         JsonObjectReader fields = call.payload();
-        String type = fields.textOrNull("type");
+        String type = fields.textOrNull(ConsumerGroupFields.TYPE);
         if (type != null && !type.equals(SharedGroupSnapshot.SHARED) && !type.equals(EXCLUSIVE)) {
             throw JsonObjectReader.invalid("'type' must be shared or exclusive");
         }
@@ -95,7 +98,9 @@ public final class ConsumerGroupAdminHandlers {
             exclusive(call).put(call, store.room(), store.group);
             return;
         }
-        if (fields.has("strategy") || fields.has("session_timeout_ms") || fields.has("session_timeout_secs")) {
+        if (fields.has(ConsumerGroupFields.STRATEGY)
+                || fields.has(ConsumerGroupFields.SESSION_TIMEOUT_MS)
+                || fields.has(ConsumerGroupFields.SESSION_TIMEOUT_SECS)) {
             throw JsonObjectReader.invalid("'strategy' and 'session_timeout_ms' go with the type exclusive");
         }
         store.requireLogCapacity(128);
@@ -109,7 +114,7 @@ public final class ConsumerGroupAdminHandlers {
     }
 
     private void configure(JsonObjectReader fields) {
-        if (fields.has("from")) {
+        if (fields.has(StreamFields.FROM)) {
             throw JsonObjectReader.invalid("'from' is for a new group");
         }
         Config config = SharedGroupSettingsJson.read(fields, store.with(SharedConsumerGroup::config));
@@ -120,7 +125,7 @@ public final class ConsumerGroupAdminHandlers {
         Config usual =
                 SharedGroupSettingsJson.defaults(store.commands().limits().pendingMax());
         Config config = SharedGroupSettingsJson.read(fields, usual);
-        Start start = start(fields.textOrNull("from"));
+        Start start = start(fields.textOrNull(StreamFields.FROM));
         SharedGroupServiceAdapter.checked(store.commands().create(store.room(), store.group, config, start, -1, false));
     }
 

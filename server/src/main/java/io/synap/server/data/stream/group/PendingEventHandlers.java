@@ -5,12 +5,14 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.engine.stream.GroupConsumer;
 import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
 import io.synap.protocol.operation.SharedGroupOperation.Selection;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
@@ -19,7 +21,9 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.completion.RedriveStartListener;
+import io.synap.server.data.stream.ConsumerGroupFields;
 import io.synap.server.data.stream.StreamDeadLetterService;
+import io.synap.server.data.stream.StreamFields;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,8 +58,8 @@ public final class PendingEventHandlers {
         store.shared(call);
         RequestParameters arguments = call.arguments();
         int limit = store.rooms.limit(arguments);
-        String consumer = arguments.textOrNull("consumer");
-        long next = cursor(arguments.textOrNull("cursor"));
+        String consumer = arguments.textOrNull(DeliveryFields.CONSUMER);
+        long next = cursor(arguments.textOrNull(CommonFields.CURSOR));
         List<PendingEventSnapshot> found = new ArrayList<>();
         while (next >= 0 && found.size() < limit) {
             long from = next;
@@ -111,7 +115,7 @@ public final class PendingEventHandlers {
 
     private void deadLetter(CommandCall call) {
         store.shared(call);
-        long offset = call.number(2, "offset");
+        long offset = call.number(2, StreamFields.OFFSET.name());
         PendingEventSnapshot found = store.with(group -> {
             long pending = group.dead(offset);
             return pending == 0 ? null : snapshot(group, pending);
@@ -125,7 +129,7 @@ public final class PendingEventHandlers {
     private void redrive(CommandCall call) {
         store.shared(call);
         JsonObjectReader fields = call.payload();
-        if (fields.has("offsets")) {
+        if (fields.has(ConsumerGroupFields.OFFSETS)) {
             List<Long> offsets = offsets(fields);
             store.requireLogCapacity(16L * offsets.size());
             List<String> names = offsets.stream().map(String::valueOf).toList();
@@ -135,13 +139,13 @@ public final class PendingEventHandlers {
                     call.out(), "offset", names, SharedGroupServiceAdapter.checked(outcome));
             return;
         }
-        if (fields.flag("resume")) {
+        if (fields.flag(ConsumerGroupFields.RESUME)) {
             control(RedriveAction.RESUME);
             writeState(call.out());
             return;
         }
-        long limit = fields.integer("limit", 0);
-        long rate = fields.integer("rate_per_second", 0);
+        long limit = fields.integer(DeliveryFields.REDRIVE_LIMIT, 0);
+        long rate = fields.integer(DeliveryFields.RATE_PER_SECOND, 0);
         if (limit < 0 || rate < 0 || rate > Integer.MAX_VALUE) {
             throw JsonObjectReader.invalid("'limit' and 'rate_per_second' must not be negative");
         }
@@ -160,7 +164,7 @@ public final class PendingEventHandlers {
 
     private List<Long> offsets(JsonObjectReader fields) {
         List<Long> offsets = new ArrayList<>();
-        for (JsonNode each : fields.array("offsets", store.rooms.batchMax())) {
+        for (JsonNode each : fields.array(ConsumerGroupFields.OFFSETS, store.rooms.batchMax())) {
             if (!each.isIntegralNumber() || !each.canConvertToLong()) {
                 throw JsonObjectReader.invalid("field 'offsets' must hold integers");
             }
@@ -173,17 +177,17 @@ public final class PendingEventHandlers {
     }
 
     private Selection.Matching matching(JsonObjectReader fields) {
-        String text = fields.textOrNull("reason");
+        String text = fields.textOrNull(DeliveryFields.REASON);
         DeathReason reason = text == null ? null : DeathReason.ofText(text);
         if (text != null && reason == null) {
             throw JsonObjectReader.invalid("'reason' must be rejected, expired, max_deliveries or max_length");
         }
-        String error = fields.textOrNull("error");
+        String error = fields.textOrNull(DeliveryFields.ERROR_FILTER);
         return new Selection.Matching(
                 reason == null ? 0 : reason.code(),
                 Bytes.of((error == null ? "" : error).getBytes(StandardCharsets.UTF_8)),
-                time(fields, "died_from_ms"),
-                time(fields, "died_before_ms"));
+                time(fields, DeliveryFields.DIED_FROM_MS.name()),
+                time(fields, DeliveryFields.DIED_BEFORE_MS.name()));
     }
 
     private long time(JsonObjectReader fields, String name) {
@@ -217,7 +221,8 @@ public final class PendingEventHandlers {
         store.shared(call);
         JsonObjectReader fields = call.payload();
         store.requireLogCapacity(1024);
-        Selection selection = fields.has("offsets") ? new Selection.Offsets(offsets(fields)) : matching(fields);
+        Selection selection =
+                fields.has(ConsumerGroupFields.OFFSETS) ? new Selection.Offsets(offsets(fields)) : matching(fields);
         OperationOutcome outcome =
                 SharedGroupServiceAdapter.checked(deadLetters.purge(store.room(), store.group, selection));
         call.out().beginObject().name("purged").number(outcome.number()).endObject();

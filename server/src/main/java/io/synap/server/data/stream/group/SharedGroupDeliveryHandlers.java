@@ -5,12 +5,14 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.ConsumerGroupFields;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.RoomIdentity;
@@ -50,9 +52,9 @@ public final class SharedGroupDeliveryHandlers {
         int most = Math.min(
                 store.rooms.limit(fields, LIMIT_DEFAULT),
                 store.commands().limits().countMax());
-        long lease = fields.integer("lease_ms", 0);
-        boolean noAck = fields.flag("no_ack");
-        String consumer = fields.text("consumer");
+        long lease = fields.integer(ConsumerGroupFields.LEASE_MS, 0);
+        boolean noAck = fields.flag(DeliveryFields.NO_ACK);
+        String consumer = fields.text(DeliveryFields.CONSUMER);
         byte[] room = store.room().toArray();
         byte[] group = store.group.toArray();
         long wait = StreamServiceAdapter.waitMillis(fields);
@@ -103,9 +105,9 @@ public final class SharedGroupDeliveryHandlers {
 
     private void nack(CommandCall call) {
         JsonObjectReader fields = call.payload();
-        long delay = fields.integer("delay_ms", 0);
-        boolean backoff = fields.flag("backoff");
-        boolean release = fields.flag("release");
+        long delay = fields.integer(ConsumerGroupFields.DELAY_MS, 0);
+        boolean backoff = fields.flag(DeliveryFields.BACKOFF);
+        boolean release = fields.flag(DeliveryFields.RELEASE);
         if (delay < 0 || (delay > 0 ? 1 : 0) + (backoff ? 1 : 0) + (release ? 1 : 0) > 1) {
             throw JsonObjectReader.invalid(
                     "'delay_ms' is not negative, and 'delay_ms', 'backoff' and 'release' exclude each other");
@@ -125,14 +127,14 @@ public final class SharedGroupDeliveryHandlers {
 
     private void nack(CommandCall call, Retry retry) {
         store.shared(call);
-        String reason = call.payload().textOrNull("error");
+        String reason = call.payload().textOrNull(DeliveryFields.DELIVERY_ERROR);
         error.set(reason == null ? "" : reason);
         settle(call, deliveries.beginNack(store.room(), store.group, retry, error));
     }
 
     private void extend(CommandCall call) {
         store.shared(call);
-        long lease = call.payload().integer("lease_ms");
+        long lease = call.payload().integer(ConsumerGroupFields.EXTEND_LEASE_MS);
         if (lease < 1) {
             throw JsonObjectReader.invalid("field 'lease_ms' must be at least 1");
         }
@@ -142,7 +144,7 @@ public final class SharedGroupDeliveryHandlers {
     /** Applies the command that was started to the deliveries that the call names. */
     private void settle(CommandCall call, SharedGroupDeliveryService started) {
         List<String> receipts = new ArrayList<>();
-        for (JsonNode each : call.payload().array("receipts", store.rooms.batchMax())) {
+        for (JsonNode each : call.payload().array(DeliveryFields.RECEIPTS, store.rooms.batchMax())) {
             String receipt = each.isValueNode() ? each.asText() : "";
             add(started, receipt);
             receipts.add(receipt);

@@ -1,6 +1,7 @@
 package io.synap.server.data.stream.room;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.dispatch.CommandCall;
@@ -9,6 +10,7 @@ import io.synap.server.core.dispatch.UnsubscribeHandlers;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.RoomSubscriberCounts;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.EventPageLongPoll;
 import io.synap.server.data.stream.event.EventPageStart;
@@ -80,8 +82,8 @@ final class CompatStreamHandlers {
         var _ = store.roomToRead(call);
         RequestParameters arguments = call.arguments();
         int limit = store.limit(arguments);
-        long from = arguments.integer("from_offset", 0);
-        long wait = arguments.integer("wait_ms", 0);
+        long from = arguments.integer(StreamFields.FROM_OFFSET, 0);
+        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
         new EventPageLongPoll(
                         store,
                         call.answersAbsence() ? new EventPageStart.OffsetOrEnd(from) : new EventPageStart.Offset(from),

@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.room;
 
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.server.core.dispatch.CommandCall;
@@ -9,6 +10,8 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.StreamDescriptors;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RoomSettingsJson;
 import io.synap.server.data.stream.event.StreamServiceAdapter;
@@ -22,18 +25,21 @@ final class RoomAdminHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("stream.rooms", this::list).add("stream.info", this::get).add("stream.xtrim", this::trim);
+        registry.add("stream.rooms", this::list)
+                .add("stream.info", this::get)
+                .add("stream.xtrim", this::trim)
+                .add(StreamDescriptors.CONFIGURE_ROUTE, this::configure);
     }
 
     private void list(CommandCall call) {
         RequestParameters arguments = call.arguments();
         int limit = store.limit(arguments);
-        String prefix = arguments.textOrNull("prefix");
+        String prefix = arguments.textOrNull(CommonFields.PREFIX);
         RoomListWriter rooms = new RoomListWriter(
                 store.access(),
                 call.allowed(),
                 prefix == null ? "" : prefix,
-                arguments.textOrNull("cursor"),
+                arguments.textOrNull(CommonFields.CURSOR),
                 limit,
                 (out, room) -> room.write(out),
                 (out, count, cursor) -> ListPagination.end(out, limit, cursor));
@@ -43,7 +49,7 @@ final class RoomAdminHandlers {
         }
     }
 
-    void configure(CommandCall call) {
+    private void configure(CommandCall call) {
         store.room(call);
         call.created(store.configure(Mode.EITHER, RoomSettingsJson.read(call.payload())));
         store.snapshot().write(call.out());
@@ -57,8 +63,8 @@ final class RoomAdminHandlers {
     private void trim(CommandCall call) {
         store.room(call);
         JsonObjectReader fields = call.payload();
-        long limit = fields.integer("limit", 0);
-        boolean approximate = fields.flag("approximate");
+        long limit = fields.integer(StreamFields.TRIM_LIMIT, 0);
+        boolean approximate = fields.flag(StreamFields.APPROXIMATE);
         Trim trim = bound(fields, approximate, limit);
         long removed = store.trim(trim);
         call.out().beginObject().name("removed").number(removed).endObject();

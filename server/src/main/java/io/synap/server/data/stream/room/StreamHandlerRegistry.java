@@ -2,7 +2,6 @@ package io.synap.server.data.stream.room;
 
 import io.synap.engine.StorageEngine;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -43,8 +42,6 @@ public final class StreamHandlerRegistry {
             (shard, after, most) -> ScatterGatherListing.first(shard.streams().after(after), StreamRoom::name, most),
             ScatterGatherListing.Description.NONE);
 
-    private final RoomAdminHandlers rooms;
-    private final StreamEventHandlers events;
     private final RoomSubscriptionSource source;
 
     /**
@@ -71,8 +68,8 @@ public final class StreamHandlerRegistry {
         JsonEventAppender publishing = new JsonEventAppender(store, new EventJsonParser(commands));
         CorrelationIdSearch causes = new CorrelationIdSearch(store);
         source = new RoomSubscriptionSource(store, live, presence);
-        rooms = new RoomAdminHandlers(store);
-        events = new StreamEventHandlers(store, publishing, causes);
+        RoomAdminHandlers rooms = new RoomAdminHandlers(store);
+        StreamEventHandlers events = new StreamEventHandlers(store, publishing, causes);
         TopicSubscriptionSource partitions = new TopicSubscriptionSource(source, topics);
         registry.add("topic.subscribe", call -> call.live().subscribe(call, partitions))
                 .add("topic.unsubscribe", UnsubscribeHandlers::leave);
@@ -83,16 +80,6 @@ public final class StreamHandlerRegistry {
         new EventCorrelationHandlers(store, causes).register(registry);
         new SharedGroupDeliveryHandlers(groupStore).register(registry);
         new PendingEventHandlers(groupStore, redrives).register(registry);
-    }
-
-    /** Creates a room or changes its settings, and writes its state. */
-    public void configure(CommandCall call) {
-        rooms.configure(call);
-    }
-
-    /** Appends one event, or several in {@code events}; rejects unknown fields. */
-    public void publish(CommandCall call) {
-        events.publish(call);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.subscription;
 
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
@@ -15,6 +16,7 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.presence.PresenceFanOutRegistry;
 import io.synap.server.data.presence.PresenceJoinRequest;
 import io.synap.server.data.presence.PresenceSubscription;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
@@ -24,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens subscriptions to rooms. Confined to one event loop. */
 public final class RoomSubscriptionSource {
-    private static final String FROM = "from?:string time?:string cursor?:string epoch?:integer offset?:integer";
-    private static final String QUERY = FROM + " create?:boolean presence?:boolean member?:string";
 
     private final StreamServiceAdapter store;
     private final RoomFanOutRegistry tails;
@@ -59,26 +59,26 @@ public final class RoomSubscriptionSource {
                 SubscriptionRoute.webSocket(
                         "stream.subscribe",
                         "/ws/streams/{room}",
-                        QUERY,
+                        StreamFields.ROOM_QUERY,
                         "The events of a room as they arrive.",
                         natural()),
                 SubscriptionRoute.webSocket(
                                 "stream.subscribe",
                                 "",
-                                "",
+                                FieldSchema.NONE,
                                 "The events of a room, in the form of the published protocol.",
                                 compat())
-                        .published("/stream/{room}/ws/{subscriber}", "from_offset?:integer"),
+                        .published("/stream/{room}/ws/{subscriber}", FieldSchema.optional(StreamFields.FROM_OFFSET)),
                 SubscriptionRoute.events(
                         "stream.subscribe",
                         "/api/v1/streams/{room}/events",
-                        QUERY,
+                        StreamFields.ROOM_QUERY,
                         "The events of a room as they arrive.",
                         natural()),
                 SubscriptionRoute.events(
                         "stream.subscribe",
                         "/api/v1/streams/{room}/events/live",
-                        QUERY,
+                        StreamFields.ROOM_QUERY,
                         "The events of a room as they arrive.",
                         natural()));
     }
@@ -86,10 +86,11 @@ public final class RoomSubscriptionSource {
     private LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
         RequestParameters given = call.arguments();
-        SubscriptionStartPosition start = start(terms, SubscriptionStartPosition.read(given, "from", store.access()));
+        SubscriptionStartPosition start =
+                start(terms, SubscriptionStartPosition.read(given, StreamFields.FROM.name(), store.access()));
         PresenceOptions attendance = presenceOptions(call, PresenceJoinRequest.find(call), terms);
         Bytes name = Bytes.of(store.room.toArray());
-        if (given.flag("create") && !store.exists()) {
+        if (given.flag(StreamFields.CREATE) && !store.exists()) {
             call.allowed().requireToo(Permission.CONFIGURE, store.room);
             var _ = store.configure(Mode.EITHER, live.newRooms().apply(name));
         }
@@ -116,10 +117,10 @@ public final class RoomSubscriptionSource {
 
     private LiveSubscription openCompat(CommandCall call, SubscriptionSink sink) {
         NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
-        call.name(1, subscriber, "subscriber_id", "subscriber");
+        call.name(1, subscriber, "subscriber_id", StreamFields.SUBSCRIBER.name());
         RequestParameters given = call.arguments();
-        EventPageStart first = given.has("from_offset")
-                ? new EventPageStart.Offset(given.integer("from_offset"))
+        EventPageStart first = given.has(StreamFields.FROM_OFFSET)
+                ? new EventPageStart.Offset(given.integer(StreamFields.FROM_OFFSET))
                 : EventPageStart.FIRST;
         return open(
                 Bytes.of(store.room.toArray()),
@@ -131,13 +132,17 @@ public final class RoomSubscriptionSource {
     }
 
     public SubscriptionStartPosition.ResolvedStart resolveStart(String room, RequestParameters arguments) {
-        SubscriptionStartPosition start = SubscriptionStartPosition.read(arguments, "from", store.access());
+        SubscriptionStartPosition start =
+                SubscriptionStartPosition.read(arguments, StreamFields.FROM.name(), store.access());
         store.room.set(room);
         return store.with(start::in);
     }
 
     public LiveSubscription openPart(String room, RequestParameters arguments, SubscriptionSink sink) {
-        return openPart(Bytes.utf8(room), SubscriptionStartPosition.read(arguments, "from", store.access()), sink);
+        return openPart(
+                Bytes.utf8(room),
+                SubscriptionStartPosition.read(arguments, StreamFields.FROM.name(), store.access()),
+                sink);
     }
 
     /** Opens a subscription to one room that is part of another subscription. */

@@ -4,6 +4,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
 import org.jspecify.annotations.Nullable;
@@ -27,15 +28,17 @@ public record SubscriptionStartPosition(
      * @param access converts wall clock times
      */
     static SubscriptionStartPosition read(RequestParameters arguments, String from, ShardAccessor access) {
-        String cursor = text(arguments, "cursor");
+        String cursor = text(arguments, StreamFields.EVENT_CURSOR.name());
         if (cursor != null) {
             return new SubscriptionStartPosition(RoomCursor.parse(cursor), null);
         }
-        if (arguments.has("epoch")) {
+        if (arguments.has(StreamFields.EPOCH)) {
             return new SubscriptionStartPosition(
-                    RoomCursor.parse(arguments.integer("epoch") + "-" + arguments.integer("offset")), null);
+                    RoomCursor.parse(
+                            arguments.integer(StreamFields.EPOCH) + "-" + arguments.integer(StreamFields.OFFSET)),
+                    null);
         }
-        String time = text(arguments, "time");
+        String time = text(arguments, StreamFields.TIME.name());
         if (time != null) {
             return new SubscriptionStartPosition(null, time(time).by(access));
         }

@@ -15,8 +15,12 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.stream.ConsumerGroupFields;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.topic.ExclusiveGroupService;
 import io.synap.server.data.topic.PartitionState;
+import io.synap.server.data.topic.TopicDescriptors;
+import io.synap.server.data.topic.TopicFields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -51,7 +55,8 @@ final class ExclusiveGroupHandlers {
                 .add("group.commit", this::commit)
                 .add("group.offset", this::offset)
                 .add("group.offsets", this::offsets)
-                .add("group.reset", this::reset);
+                .add("group.reset", this::reset)
+                .add(TopicDescriptors.GROUPS_ROUTE, this::page);
     }
 
     /**
@@ -71,14 +76,14 @@ final class ExclusiveGroupHandlers {
     private void create(CommandCall call) {
         Bytes group = store.group(call);
         JsonObjectReader fields = call.payload();
-        boolean ofRoom = fields.has("room");
-        if (ofRoom == fields.has("topic")) {
+        boolean ofRoom = fields.has(StreamFields.ROOM);
+        if (ofRoom == fields.has(TopicFields.TOPIC)) {
             throw JsonObjectReader.invalid("a group reads either a 'topic' or a 'room'");
         }
         Bytes source = Bytes.utf8(fields.text(ofRoom ? "room" : "topic"));
         store.require(call, source);
         Strategy strategy = strategy(fields);
-        int partitions = TopicArgumentReader.count(fields, "partition_count", 0);
+        int partitions = TopicArgumentReader.count(fields, ConsumerGroupFields.PARTITION_COUNT.name(), 0);
         long session = sessionMillis(fields);
         store.ensureLogCapacity(0);
         groups.create(group, ofRoom ? Source.ROOM : Source.TOPIC, source, partitions, strategy, session);
@@ -98,7 +103,7 @@ final class ExclusiveGroupHandlers {
 
     /** The strategy by which a new group assigns partitions. */
     static Strategy strategy(JsonObjectReader fields) {
-        return switch (fields.textOrNull("strategy")) {
+        return switch (fields.textOrNull(ConsumerGroupFields.STRATEGY)) {
             case null -> Strategy.ROUND_ROBIN;
             case "round_robin" -> Strategy.ROUND_ROBIN;
             case "range" -> Strategy.RANGE;
@@ -129,7 +134,7 @@ final class ExclusiveGroupHandlers {
         }
     }
 
-    void page(CommandCall call) {
+    private void page(CommandCall call) {
         int limit = store.limit(call.arguments());
         Bytes after = TopicArgumentReader.cursor(call.arguments());
         ShardAccessor access = store.commands().access();
@@ -157,11 +162,11 @@ final class ExclusiveGroupHandlers {
     private void join(CommandCall call) {
         Bytes group = group(call);
         JsonObjectReader fields = call.payload();
-        String wanted = fields.textOrNull("member_id");
+        String wanted = fields.textOrNull(ConsumerGroupFields.MEMBER_ID);
         Bytes member = Bytes.utf8(wanted == null ? newMember() : wanted);
         long session = TopicArgumentReader.millis(fields, "session_timeout", 0);
-        long generation = fields.integer("generation", TopicOperation.Join.NO_RELEASE);
-        if (generation < 0 && fields.has("generation")) {
+        long generation = fields.integer(StreamFields.GENERATION, TopicOperation.Join.NO_RELEASE);
+        if (generation < 0 && fields.has(StreamFields.GENERATION)) {
             throw JsonObjectReader.invalid("'generation' must be 0 or more");
         }
         store.ensureLogCapacity(0);
@@ -199,7 +204,7 @@ final class ExclusiveGroupHandlers {
         Bytes group = group(call);
         Bytes member = store.member(call);
         JsonObjectReader fields = call.payload();
-        long known = fields.integer("generation", -1);
+        long known = fields.integer(StreamFields.GENERATION, -1);
         store.ensureLogCapacity(0);
         long generation = groups.heartbeat(group, member);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
@@ -213,8 +218,8 @@ final class ExclusiveGroupHandlers {
     private void commit(CommandCall call) {
         Bytes group = group(call);
         JsonObjectReader fields = call.payload();
-        String member = fields.textOrNull("member_id");
-        if ((member == null) != !fields.has("generation")) {
+        String member = fields.textOrNull(ConsumerGroupFields.MEMBER_ID);
+        if ((member == null) != !fields.has(StreamFields.GENERATION)) {
             throw JsonObjectReader.invalid("a member commits with 'member_id' and 'generation'");
         }
         if (member != null && member.isEmpty()) {
@@ -223,9 +228,12 @@ final class ExclusiveGroupHandlers {
         List<PartitionOffset> offsets = store.offsets(fields);
         store.ensureLogCapacity(offsets.size());
         long generation = groups.commit(
-                group, member == null ? Bytes.EMPTY : Bytes.utf8(member), fields.integer("generation", 0), offsets);
+                group,
+                member == null ? Bytes.EMPTY : Bytes.utf8(member),
+                fields.integer(StreamFields.GENERATION, 0),
+                offsets);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
-        if (fields.has("offsets")) {
+        if (fields.has(TopicFields.COMMIT_OFFSETS)) {
             ExclusiveGroupJsonWriter.offsets(out, offsets);
         } else {
             out.name("partition_id").number(offsets.getFirst().partition());
@@ -266,7 +274,8 @@ final class ExclusiveGroupHandlers {
     private void reset(CommandCall call) {
         Bytes name = group(call);
         JsonObjectReader fields = call.payload();
-        List<PartitionOffset> offsets = fields.has("to") ? offsets(groups.get(name), fields) : store.offsets(fields);
+        List<PartitionOffset> offsets =
+                fields.has(TopicFields.TO) ? offsets(groups.get(name), fields) : store.offsets(fields);
         store.ensureLogCapacity(offsets.size());
         long generation = groups.reset(name, offsets);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
@@ -277,15 +286,15 @@ final class ExclusiveGroupHandlers {
     }
 
     private List<PartitionOffset> offsets(ExclusiveGroupState group, JsonObjectReader fields) {
-        String to = fields.text("to");
-        if (fields.has("offset") || fields.has("offsets")) {
+        String to = fields.text(TopicFields.TO);
+        if (fields.has(StreamFields.OFFSET) || fields.has(TopicFields.COMMIT_OFFSETS)) {
             throw JsonObjectReader.invalid("'to' excludes 'offset' and 'offsets'");
         }
         if (!to.equals("earliest") && !to.equals("latest")) {
             throw JsonObjectReader.invalid("'to' must be earliest or latest");
         }
-        boolean one = fields.has("partition_id");
-        int first = one ? TopicArgumentReader.partition(fields.integer("partition_id")) : 0;
+        boolean one = fields.has(StreamFields.PARTITION_ID);
+        int first = one ? TopicArgumentReader.partition(fields.integer(StreamFields.PARTITION_ID)) : 0;
         int end = one ? first + 1 : group.partitions();
         List<PartitionOffset> offsets = new ArrayList<>();
         for (int partition = first; partition < end; partition++) {

@@ -10,6 +10,8 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.event.RoomSettingsJson;
 import io.synap.server.data.topic.PartitionState;
+import io.synap.server.data.topic.TopicDescriptors;
+import io.synap.server.data.topic.TopicFields;
 import io.synap.server.data.topic.TopicService;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -35,23 +37,26 @@ final class TopicAdminHandlers {
                 .add("topic.list", this::list)
                 .add("topic.stats", this::stats)
                 .add("topic.publish", call -> events.publish(call, true))
-                .add("topic.consume", call -> events.consume(call, true));
+                .add("topic.consume", call -> events.consume(call, true))
+                .add(TopicDescriptors.TOPICS_ROUTE, this::page)
+                .add(TopicDescriptors.PUBLISH_ROUTE, this::publish)
+                .add(TopicDescriptors.CONSUME_ROUTE, this::consume);
     }
 
     /** As {@code topic.publish}, but rejects unknown fields. */
-    void publish(CommandCall call) {
+    private void publish(CommandCall call) {
         events.publish(call, false);
     }
 
     /** As {@code topic.consume}, but payloads are JSON values instead of arrays of bytes. */
-    void consume(CommandCall call) {
+    private void consume(CommandCall call) {
         events.consume(call, false);
     }
 
     private void create(CommandCall call) {
         Bytes topic = store.topic(call);
         JsonObjectReader fields = call.payload();
-        int partitions = TopicArgumentReader.count(fields, "num_partitions", PARTITIONS_DEFAULT);
+        int partitions = TopicArgumentReader.count(fields, TopicFields.NUM_PARTITIONS.name(), PARTITIONS_DEFAULT);
         Settings settings = TopicSettingsParser.read(fields);
         store.ensureLogCapacity(partitions);
         commands.createTopic(topic, partitions, settings);
@@ -83,7 +88,7 @@ final class TopicAdminHandlers {
         }
     }
 
-    void page(CommandCall call) {
+    private void page(CommandCall call) {
         int limit = store.limit(call.arguments());
         Bytes after = TopicArgumentReader.cursor(call.arguments());
         if (!commands.access().groups().servesAll()) {

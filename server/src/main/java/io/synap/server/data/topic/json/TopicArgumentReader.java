@@ -1,6 +1,7 @@
 package io.synap.server.data.topic.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
@@ -15,6 +16,8 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
+import io.synap.server.data.stream.ConsumerGroupFields;
+import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -52,7 +55,7 @@ final class TopicArgumentReader {
     }
 
     int partition(CommandCall call) {
-        return partition(call.number(1, "partition_id"));
+        return partition(call.number(1, StreamFields.PARTITION_ID.name()));
     }
 
     private Bytes name(CommandCall call, int place, String... names) {
@@ -126,22 +129,24 @@ final class TopicArgumentReader {
 
     /** Reads {@code partition_id} and {@code offset}, or an array of them in {@code offsets}. */
     List<PartitionOffset> offsets(JsonObjectReader fields) {
-        if (!fields.has("offsets")) {
+        if (!fields.has(ConsumerGroupFields.OFFSETS)) {
             return List.of(offset(fields));
         }
-        if (fields.has("partition_id") || fields.has("offset")) {
+        if (fields.has(StreamFields.PARTITION_ID) || fields.has(StreamFields.OFFSET)) {
             throw JsonObjectReader.invalid("'offsets' excludes 'partition_id' and 'offset'");
         }
-        JsonNode array = fields.array("offsets", commands.limits().partitionsMax());
+        JsonNode array =
+                fields.array(ConsumerGroupFields.OFFSETS, commands.limits().partitionsMax());
         List<PartitionOffset> offsets = new ArrayList<>(array.size());
         for (JsonNode each : array) {
-            offsets.add(offset(fields.element("offsets", each)));
+            offsets.add(offset(fields.element(ConsumerGroupFields.OFFSETS, each)));
         }
         return offsets;
     }
 
     private static PartitionOffset offset(JsonObjectReader fields) {
-        return new PartitionOffset(partition(fields.integer("partition_id")), fields.integer("offset"));
+        return new PartitionOffset(
+                partition(fields.integer(StreamFields.PARTITION_ID)), fields.integer(StreamFields.OFFSET));
     }
 
     /** Converts the number of a partition; -1 when no partition can have it. */
@@ -151,7 +156,7 @@ final class TopicArgumentReader {
 
     /** Maximum number of names in the requested page. */
     int limit(RequestParameters arguments) {
-        long limit = arguments.has("limit") ? arguments.integer("limit") : LIST_DEFAULT;
+        long limit = arguments.has(CommonFields.LIMIT) ? arguments.integer(CommonFields.LIMIT) : LIST_DEFAULT;
         if (limit < 1 || limit > listMax) {
             throw JsonObjectReader.invalid("'limit' must be 1 to " + listMax);
         }
@@ -165,7 +170,7 @@ final class TopicArgumentReader {
 
     /** The last name of the previous page; null for the first page. */
     static @Nullable Bytes cursor(RequestParameters arguments) {
-        String cursor = arguments.textOrNull("cursor");
+        String cursor = arguments.textOrNull(CommonFields.CURSOR);
         if (cursor == null || cursor.isEmpty()) {
             return null;
         }

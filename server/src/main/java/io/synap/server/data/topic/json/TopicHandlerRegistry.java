@@ -1,16 +1,18 @@
 package io.synap.server.data.topic.json;
 
-import io.synap.server.core.dispatch.CommandCall;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.data.stream.event.PartitionEventCodec;
+import io.synap.server.data.topic.TopicDescriptors;
 import io.synap.server.data.topic.TopicService;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.RouteHandler;
 import java.util.random.RandomGenerator;
 
 /** Registers the handlers for topics and exclusive consumer groups. Confined to one event loop. */
 public final class TopicHandlerRegistry {
-    private final TopicAdminHandlers topics;
-    private final ExclusiveGroupHandlers groups;
     private final RoomExclusiveGroupHandlers roomGroups;
 
     /** Adds the commands to the registry. */
@@ -21,8 +23,9 @@ public final class TopicHandlerRegistry {
             RandomGenerator random,
             CommandRegistry registry) {
         TopicArgumentReader store = new TopicArgumentReader(commands, limits.listMax());
-        topics = new TopicAdminHandlers(store, new TopicEventHandlers(store, events, random.nextInt()));
-        groups = new ExclusiveGroupHandlers(store, random);
+        TopicAdminHandlers topics =
+                new TopicAdminHandlers(store, new TopicEventHandlers(store, events, random.nextInt()));
+        ExclusiveGroupHandlers groups = new ExclusiveGroupHandlers(store, random);
         roomGroups = new RoomExclusiveGroupHandlers(store);
         topics.register(registry);
         groups.register(registry);
@@ -33,23 +36,19 @@ public final class TopicHandlerRegistry {
         return roomGroups;
     }
 
-    /** Writes a page of topics. */
-    public void topics(CommandCall call) {
-        topics.page(call);
-    }
-
-    /** Writes a page of exclusive groups. */
-    public void groups(CommandCall call) {
-        groups.page(call);
-    }
-
-    /** As {@code topic.publish}, but rejects unknown fields. */
-    public void publish(CommandCall call) {
-        topics.publish(call);
-    }
-
-    /** As {@code topic.consume}, but payloads are JSON values instead of arrays of bytes. */
-    public void consume(CommandCall call) {
-        topics.consume(call);
+    /** A route below a room first checks that the group reads that room. The group is the second variable of its path. */
+    public void register(HttpRoutes routes, CommandRegistry registry) {
+        RouteHandler check = RouteHandler.to(roomGroups::ensureGroup);
+        for (CommandSpec command : TopicDescriptors.ALL) {
+            for (Route route : command.routes()) {
+                if (route.template().contains("{room}")) {
+                    RouteHandler execute = RouteHandler.to(registry.handler(command.name()), 1);
+                    routes.add(route, exchange -> {
+                        check.handle(exchange);
+                        execute.handle(exchange);
+                    });
+                }
+            }
+        }
     }
 }

@@ -1,0 +1,115 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.ifGiven;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.word;
+import static io.synap.protocol.table.SharedMappingFields.ADDED;
+import static io.synap.protocol.table.SharedMappingFields.DESTINATION;
+import static io.synap.protocol.table.SharedMappingFields.KEY;
+import static io.synap.protocol.table.SharedMappingFields.KEYS;
+import static io.synap.protocol.table.SharedMappingFields.LENGTH;
+import static io.synap.protocol.table.SharedMappingFields.START;
+
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on bitmaps and HyperLogLogs. Immutable. */
+final class BitmapMappings {
+    private static final Argument OFFSET = FieldType.INTEGER.named("offset", "The position of the bit.");
+    private static final Argument VALUE = FieldType.INTEGER.named("value", "The bit: 0 or 1.");
+    private static final Argument END =
+            FieldType.INTEGER.named("end", "The last position; a negative number counts from the end.");
+    private static final Argument UNIT = FieldType.WORD
+            .named(
+                    "unit",
+                    "What start and end count. If it is absent: bit, but byte for the route /api/v1/bitmaps/{key}.")
+            .oneOf("byte", "bit");
+
+    private static final Result COUNT =
+            RespReplyConversion.INTEGER.named("count", "The estimated number of different elements.");
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping(
+                            "hyperloglog.pfadd",
+                            "PFADD",
+                            KEY,
+                            ifGiven(FieldType.OCTETS.named(
+                                    "elements", "The elements. An array of numbers stands for these bytes.")))
+                    .then(ifGiven(
+                            word("EXPIRE"),
+                            KEY,
+                            FieldType.INTEGER.named("ttl_secs", "The time to live of the key, in seconds.")))
+                    .answers(ADDED, echo(KEY))
+                    .at(post("/api/v1/hyperloglogs/{key}"))
+                    .at(post("/hyperloglog/{key}/pfadd").compatible()),
+            mapping("hyperloglog.pfcount", "PFCOUNT", KEY, ifGiven(KEYS))
+                    .answers(COUNT, echo(KEY))
+                    .at(get("/api/v1/hyperloglogs/{key}"))
+                    .at(get("/hyperloglog/{key}/pfcount").compatible()),
+            mapping(
+                            "hyperloglog.pfmerge",
+                            "PFMERGE",
+                            DESTINATION,
+                            FieldType.KEYS.named("sources", "The keys to add to the destination."))
+                    .then(word("PFCOUNT"), DESTINATION)
+                    .answers(COUNT, echo(DESTINATION))
+                    .at(post("/hyperloglog/{destination}/pfmerge").compatible()),
+            mapping("bitmap.setbit", "SETBIT", KEY, OFFSET, VALUE)
+                    .answers(
+                            RespReplyConversion.INTEGER.named("old_value", "The previous bit."),
+                            echo(KEY),
+                            echo(OFFSET))
+                    .at(put("/api/v1/bitmaps/{key}/bits/{offset}"))
+                    .at(post("/bitmap/{key}/setbit").compatible()),
+            mapping("bitmap.getbit", "GETBIT", KEY, OFFSET)
+                    .answers(RespReplyConversion.INTEGER.named("value", "The bit: 0 or 1."), echo(KEY), echo(OFFSET))
+                    .at(get("/api/v1/bitmaps/{key}/bits/{offset}"))
+                    .at(get("/bitmap/{key}/getbit/{offset}").compatible()),
+            mapping(
+                            "bitmap.bitcount",
+                            "BITCOUNT",
+                            KEY,
+                            ifGiven(START.orElse("0"), END.orElse("-1"), UNIT.orElse("bit")))
+                    .answers(RespReplyConversion.INTEGER.named("count", "The number of bits that are 1."), echo(KEY))
+                    .at(get("/api/v1/bitmaps/{key}"))
+                    .at(get("/bitmap/{key}/bitcount").compatible()),
+            mapping(
+                            "bitmap.bitpos",
+                            "BITPOS",
+                            KEY,
+                            VALUE,
+                            ifGiven(START.orElse("0"), END.orElse("-1"), UNIT.orElse("bit")))
+                    .answers(
+                            RespReplyConversion.POSITION.named(
+                                    "position", "The position of the first such bit; null if there is none."),
+                            echo(KEY))
+                    .at(get("/bitmap/{key}/bitpos").compatible()),
+            mapping(
+                            "bitmap.bitop",
+                            "BITOP",
+                            FieldType.WORD.named("operation", "The operation.").oneOf("and", "or", "xor", "not"),
+                            DESTINATION,
+                            FieldType.KEYS.named("source_keys", "The keys to combine."))
+                    .answers(LENGTH, echo(DESTINATION))
+                    .at(post("/bitmap/{destination}/bitop").compatible()),
+            mapping(
+                            "bitmap.bitfield",
+                            "BITFIELD",
+                            KEY,
+                            FieldType.OPERATIONS.named(
+                                    "operations",
+                                    "Each has operation (get, set, incrby), offset, width, and perhaps signed, value,"
+                                            + " increment and overflow (wrap, sat, fail)."))
+                    .answers(
+                            RespReplyConversion.VALUES.named(
+                                    "results", "The result of each operation; null after an overflow with fail."),
+                            echo(KEY))
+                    .at(post("/bitmap/{key}/bitfield").compatible()));
+
+    private BitmapMappings() {}
+}

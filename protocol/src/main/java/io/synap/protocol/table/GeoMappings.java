@@ -1,0 +1,154 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.NULL;
+import static io.synap.protocol.command.JsonType.NUMBER;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.arrayOf;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.ifGiven;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.word;
+import static io.synap.protocol.table.SharedMappingFields.ADDED;
+import static io.synap.protocol.table.SharedMappingFields.CH;
+import static io.synap.protocol.table.SharedMappingFields.COUNT;
+import static io.synap.protocol.table.SharedMappingFields.KEY;
+import static io.synap.protocol.table.SharedMappingFields.MEMBER;
+import static io.synap.protocol.table.SharedMappingFields.MEMBERS;
+import static io.synap.protocol.table.SharedMappingFields.NX;
+import static io.synap.protocol.table.SharedMappingFields.XX;
+
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on positions. Immutable. */
+final class GeoMappings {
+    private static final FieldSchema GEO_POINT =
+            type("GeoPoint", any("lon", "The longitude in degrees."), any("lat", "The latitude in degrees."));
+    private static final FieldSchema GEO_PLACE = type(
+            "GeoPlace",
+            any("member", "The member."),
+            number("distance", "The distance, in the unit of the request; null if a member is absent.")
+                    .orNull(),
+            integer("hash", "The position as the score of the sorted set."),
+            field("coord", GEO_POINT, "The position."));
+
+    private static final Argument MEMBER1 = FieldType.VALUE.named("member1", "The member.");
+    private static final Argument MEMBER2 = FieldType.VALUE.named("member2", "The member.");
+    private static final Argument UNIT = FieldType.WORD
+            .named("unit", "The unit of lengths; m if it is absent.")
+            .oneOf("m", "km", "mi", "ft");
+    private static final Argument RADIUS = FieldType.NUMBER.named("radius", "The radius.");
+    private static final Argument SORT =
+            FieldType.WORD.named("sort", "The order by distance.").oneOf("asc", "desc");
+
+    private static final Result RESULTS = RespReplyConversion.PLACES
+            .named("results", "The members that were found.")
+            .as(arrayOf(GEO_PLACE));
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping(
+                            "geospatial.geoadd",
+                            "GEOADD",
+                            KEY,
+                            NX,
+                            XX,
+                            CH,
+                            FieldType.LOCATIONS.named("locations", "Objects with member, lon and lat."))
+                    .answers(ADDED, echo(KEY))
+                    .at(post("/api/v1/geo/{key}/members"))
+                    .at(post("/geospatial/{key}/geoadd").compatible()),
+            mapping("geospatial.geopos", "GEOPOS", KEY, MEMBERS)
+                    .answers(
+                            RespReplyConversion.POINTS.named(
+                                    "coordinates", "For each member an object with lon and lat; null if it is absent."),
+                            echo(KEY))
+                    .at(post("/geospatial/{key}/geopos").compatible()),
+            mapping("geospatial.geohash", "GEOHASH", KEY, MEMBERS)
+                    .answers(
+                            RespReplyConversion.VALUES.named(
+                                    "geohashes", "The geohash of each member; null if it is absent."),
+                            echo(KEY))
+                    .at(post("/geospatial/{key}/geohash").compatible()),
+            mapping("geospatial.geodist", "GEODIST", KEY, MEMBER1, MEMBER2, UNIT.orElse("m"))
+                    .answers(
+                            RespReplyConversion.NUMBER
+                                    .named(
+                                            "distance",
+                                            "The distance, in the unit of the request; null if a member is absent.")
+                                    .as(anyOf(NUMBER, NULL)),
+                            echo(KEY),
+                            echo(MEMBER1),
+                            echo(MEMBER2),
+                            echo(UNIT))
+                    .at(get("/geospatial/{key}/geodist/{member1}/{member2}").compatible()),
+            mapping(
+                            "geospatial.georadius",
+                            "GEORADIUS_RO",
+                            KEY,
+                            FieldType.NUMBER
+                                    .named("center_lon", "The longitude in degrees.")
+                                    .alias("lon"),
+                            FieldType.NUMBER
+                                    .named("center_lat", "The latitude in degrees.")
+                                    .alias("lat"),
+                            RADIUS,
+                            UNIT.orElse("m"),
+                            ifGiven(SORT),
+                            ifGiven(word("COUNT"), COUNT),
+                            word("WITHDIST"),
+                            word("WITHHASH"),
+                            word("WITHCOORD"))
+                    .answers(RESULTS, echo(KEY))
+                    .at(get("/geospatial/{key}/georadius").compatible()),
+            mapping(
+                            "geospatial.georadiusbymember",
+                            "GEORADIUSBYMEMBER_RO",
+                            KEY,
+                            MEMBER,
+                            RADIUS,
+                            UNIT.orElse("m"),
+                            ifGiven(SORT),
+                            ifGiven(word("COUNT"), COUNT),
+                            word("WITHDIST"),
+                            word("WITHHASH"),
+                            word("WITHCOORD"))
+                    .answers(RESULTS, echo(KEY))
+                    .at(get("/geospatial/{key}/georadiusbymember/{member}").compatible()),
+            mapping(
+                            "geospatial.geosearch",
+                            "GEOSEARCH",
+                            KEY,
+                            ifGiven(
+                                    word("FROMMEMBER"),
+                                    FieldType.VALUE.named("from_member", "The member at the centre.")),
+                            ifGiven(
+                                    word("FROMLONLAT"),
+                                    FieldType.NUMBERS.named(
+                                            "from_lonlat", "The longitude and the latitude of the centre.")),
+                            ifGiven(
+                                    word("BYRADIUS"),
+                                    FieldType.NUMBERS.named(
+                                            "by_radius", "The radius and its unit, such as [5,\"km\"].")),
+                            ifGiven(
+                                    word("BYBOX"),
+                                    FieldType.NUMBERS.named("by_box", "The width, the height and their unit.")),
+                            ifGiven(SORT),
+                            ifGiven(word("COUNT"), COUNT),
+                            word("WITHDIST"),
+                            word("WITHHASH"),
+                            word("WITHCOORD"))
+                    .answers(RESULTS, echo(KEY))
+                    .at(post("/api/v1/geo/{key}/search"))
+                    .at(post("/geospatial/{key}/geosearch").compatible()));
+
+    private GeoMappings() {}
+}

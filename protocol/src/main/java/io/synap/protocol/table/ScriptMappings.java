@@ -1,0 +1,51 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.ifGiven;
+import static io.synap.protocol.table.RespCommandMapping.lengthOf;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.word;
+import static io.synap.protocol.table.SharedMappingFields.KEYS;
+
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on scripts. Immutable. */
+final class ScriptMappings {
+    private static final Argument SCRIPT = FieldType.TEXT.named("script", "The source in Lua.");
+    private static final Argument ARGS = FieldType.VALUES.named("args", "The values of ARGV.");
+    private static final Argument SHA1 = FieldType.TEXT.named("sha1", "The SHA-1 of the script.");
+
+    private static final Result RESULT = RespReplyConversion.VALUE.named("result", "What the script has returned.");
+    private static final Result SHA1_RESULT = RespReplyConversion.DIGEST.named("sha1", "The SHA-1 of the script.");
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping("script.eval", "EVAL", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
+                    .answers(RESULT, SHA1_RESULT)
+                    .at(post("/api/v1/scripts/eval"))
+                    .at(post("/script/eval").compatible()),
+            mapping("script.evalsha", "EVALSHA", SHA1, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
+                    .answers(RESULT, echo(SHA1))
+                    .at(post("/api/v1/scripts/evalsha"))
+                    .at(post("/script/evalsha").compatible()),
+            mapping("script.eval_ro", "EVAL_RO", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
+                    .answers(RESULT, SHA1_RESULT),
+            mapping("script.load", "SCRIPT", word("LOAD"), SCRIPT)
+                    .answers(RespReplyConversion.VALUE
+                            .named("sha1", "The SHA-1 of the script.")
+                            .as(STRING))
+                    .at(post("/api/v1/scripts"))
+                    .at(post("/script/load").compatible()),
+            mapping(
+                            "script.exists",
+                            "SCRIPT",
+                            word("EXISTS"),
+                            FieldType.VALUES.named("hashes", "The SHA-1 of each script."))
+                    .answers(RespReplyConversion.FLAGS.named("exists", "Whether the server knows each script."))
+                    .at(post("/script/exists").compatible()));
+
+    private ScriptMappings() {}
+}

@@ -1,0 +1,100 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.ifGiven;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.word;
+import static io.synap.protocol.table.SharedMappingFields.ADDED;
+import static io.synap.protocol.table.SharedMappingFields.COUNT;
+import static io.synap.protocol.table.SharedMappingFields.COUNT_RESULT;
+import static io.synap.protocol.table.SharedMappingFields.CURSOR;
+import static io.synap.protocol.table.SharedMappingFields.DESTINATION;
+import static io.synap.protocol.table.SharedMappingFields.KEY;
+import static io.synap.protocol.table.SharedMappingFields.KEYS;
+import static io.synap.protocol.table.SharedMappingFields.LIMIT;
+import static io.synap.protocol.table.SharedMappingFields.MEMBER;
+import static io.synap.protocol.table.SharedMappingFields.MEMBERS;
+import static io.synap.protocol.table.SharedMappingFields.MEMBERS_RESULT;
+import static io.synap.protocol.table.SharedMappingFields.METADATA;
+import static io.synap.protocol.table.SharedMappingFields.PATTERN;
+import static io.synap.protocol.table.SharedMappingFields.REMOVED;
+import static io.synap.protocol.table.SharedMappingFields.SOURCE;
+
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on sets. Immutable. */
+final class SetMappings {
+    private static final Result CARDINALITY =
+            RespReplyConversion.INTEGER.named("cardinality", "The number of members.");
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping("set.add", "SADD", KEY, MEMBERS)
+                    .answers(ADDED, echo(KEY))
+                    .at(post("/api/v1/sets/{key}/members"))
+                    .at(post("/set/{key}/add").compatible()),
+            mapping("set.rem", "SREM", KEY, MEMBERS)
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/api/v1/sets/{key}/remove"))
+                    .at(post("/set/{key}/rem").compatible()),
+            mapping("set.ismember", "SISMEMBER", KEY, MEMBER)
+                    .answers(RespReplyConversion.FLAG.named("is_member", "Whether the set has the member."), echo(KEY))
+                    .at(get("/api/v1/sets/{key}/members/{member}"))
+                    .at(post("/set/{key}/ismember").compatible()),
+            mapping("set.mismember", "SMISMEMBER", KEY, MEMBERS)
+                    .answers(RespReplyConversion.FLAGS.named("results", "Whether the set has each member.")),
+            mapping("set.members", "SMEMBERS", KEY)
+                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .at(get("/api/v1/sets/{key}"))
+                    .at(get("/set/{key}/members").compatible()),
+            mapping("set.card", "SCARD", KEY)
+                    .alias("set.size")
+                    .answers(
+                            RespReplyConversion.INTEGER.named("size", "The number of members."),
+                            CARDINALITY,
+                            COUNT_RESULT,
+                            echo(KEY))
+                    .at(get("/set/{key}/card").compatible()),
+            mapping("set.pop", "SPOP", KEY, COUNT.orElse("1"))
+                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .at(post("/set/{key}/pop").compatible()),
+            mapping("set.randmember", "SRANDMEMBER", KEY, COUNT.orElse("1"))
+                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .at(get("/set/{key}/randmember").compatible()),
+            mapping("set.move", "SMOVE", SOURCE, DESTINATION, MEMBER)
+                    .answers(
+                            RespReplyConversion.FLAG.named("moved", "Whether the source had the member."),
+                            echo(SOURCE),
+                            echo(DESTINATION))
+                    .at(post("/set/{source}/move/{destination}").compatible()),
+            mapping(
+                            "set.scan",
+                            "SSCAN",
+                            KEY,
+                            CURSOR.orElse("0"),
+                            ifGiven(word("MATCH"), PATTERN),
+                            word("COUNT"),
+                            LIMIT.orElse("100"))
+                    .answers(
+                            RespReplyConversion.VALUES
+                                    .named("data", "The members.")
+                                    .from(1),
+                            METADATA.from(0))
+                    .at(get("/api/v1/sets/{key}/members")),
+            mapping("set.inter", "SINTER", KEYS)
+                    .answers(MEMBERS_RESULT)
+                    .at(post("/set/inter").compatible()),
+            mapping("set.union", "SUNION", KEYS)
+                    .answers(MEMBERS_RESULT)
+                    .at(post("/set/union").compatible()),
+            mapping("set.diff", "SDIFF", KEYS)
+                    .answers(MEMBERS_RESULT)
+                    .at(post("/set/diff").compatible()),
+            mapping("set.interstore", "SINTERSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)),
+            mapping("set.unionstore", "SUNIONSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)),
+            mapping("set.diffstore", "SDIFFSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)));
+
+    private SetMappings() {}
+}

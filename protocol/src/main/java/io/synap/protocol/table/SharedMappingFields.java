@@ -1,0 +1,45 @@
+package io.synap.protocol.table;
+
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Result;
+
+/** The arguments and results that several types of collections share. Immutable. */
+final class SharedMappingFields {
+    static final Argument KEY = FieldType.KEY.named("key", "The key.");
+    static final Argument VALUE = FieldType.VALUE.named(
+            "value", "The value. A string is stored as its text, other JSON as compact JSON text.");
+    static final Argument INCREMENT = FieldType.NUMBER.named("increment", "The number to add.");
+    static final Argument COUNT = FieldType.COUNT.named("count", "How many to return; at most limits.scan_count_max.");
+    static final Argument CURSOR = FieldType.TEXT.named("cursor", "The cursor of the previous page.");
+    static final Argument PATTERN = FieldType.TEXT.named("pattern", "Only names that match this glob.");
+    static final Argument LIMIT = FieldType.COUNT.named("limit", "About how many items the page has.");
+    static final Argument START =
+            FieldType.INTEGER.named("start", "The first position; a negative number counts from the end.");
+    static final Argument STOP =
+            FieldType.INTEGER.named("stop", "The last position; a negative number counts from the end.");
+    static final Argument SOURCE = FieldType.KEY.named("source", "The key to take from.");
+    static final Argument DESTINATION = FieldType.KEY.named("destination", "The key to write.");
+    static final Argument KEYS = FieldType.KEYS.named("keys", "The keys; at most limits.command_batch_max.");
+    static final Argument MEMBERS = FieldType.VALUES.named("members", "The members.");
+    static final Argument MEMBER = FieldType.VALUE.named("member", "The member.");
+    static final Argument NX = FieldType.FLAG.named("nx", "Only those that are absent.");
+    static final Argument XX = FieldType.FLAG.named("xx", "Only those that exist.");
+    static final Argument CH = FieldType.FLAG.named("ch", "Also count those that were changed.");
+
+    static final Result SUCCESS = RespReplyConversion.TRUE.named("success", "Whether it was done.");
+    static final Result ADDED = RespReplyConversion.INTEGER.named("added", "How many were added.");
+    static final Result FOUND = RespReplyConversion.FOUND.named("found", "Whether there was one.");
+    static final Result VALUE_RESULT = RespReplyConversion.VALUE.named(
+            "value", "The value; an object with value_base64 if it is not UTF-8, and null if there is none.");
+    static final Result GETALL_COUNT = RespReplyConversion.SIZE.named("count", "The number of items.");
+    static final Result VALUES_RESULT = RespReplyConversion.VALUES.named("values", "The values.");
+    static final Result LENGTH = RespReplyConversion.INTEGER.named("length", "The number of items.");
+    static final Result METADATA = RespReplyConversion.PAGE.named("metadata", "The position of this page.");
+    static final Result REMOVED = RespReplyConversion.INTEGER.named("removed", "How many were removed.");
+    static final Result KEY_RESULT =
+            RespReplyConversion.VALUE.named("key", "The key; an object with value_base64 if it is not UTF-8.");
+    static final Result MEMBERS_RESULT = RespReplyConversion.VALUES.named("members", "The members.");
+    static final Result COUNT_RESULT = RespReplyConversion.INTEGER.named("count", "The number of items.");
+
+    private SharedMappingFields() {}
+}

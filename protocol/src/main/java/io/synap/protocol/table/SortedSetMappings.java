@@ -1,0 +1,217 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.arrayOf;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.table.RespCommandMapping.TIMEOUT;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.ifGiven;
+import static io.synap.protocol.table.RespCommandMapping.lengthOf;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.word;
+import static io.synap.protocol.table.SharedMappingFields.ADDED;
+import static io.synap.protocol.table.SharedMappingFields.CH;
+import static io.synap.protocol.table.SharedMappingFields.COUNT;
+import static io.synap.protocol.table.SharedMappingFields.COUNT_RESULT;
+import static io.synap.protocol.table.SharedMappingFields.CURSOR;
+import static io.synap.protocol.table.SharedMappingFields.DESTINATION;
+import static io.synap.protocol.table.SharedMappingFields.FOUND;
+import static io.synap.protocol.table.SharedMappingFields.GETALL_COUNT;
+import static io.synap.protocol.table.SharedMappingFields.INCREMENT;
+import static io.synap.protocol.table.SharedMappingFields.KEY;
+import static io.synap.protocol.table.SharedMappingFields.KEYS;
+import static io.synap.protocol.table.SharedMappingFields.KEY_RESULT;
+import static io.synap.protocol.table.SharedMappingFields.LIMIT;
+import static io.synap.protocol.table.SharedMappingFields.MEMBER;
+import static io.synap.protocol.table.SharedMappingFields.MEMBERS;
+import static io.synap.protocol.table.SharedMappingFields.MEMBERS_RESULT;
+import static io.synap.protocol.table.SharedMappingFields.METADATA;
+import static io.synap.protocol.table.SharedMappingFields.NX;
+import static io.synap.protocol.table.SharedMappingFields.PATTERN;
+import static io.synap.protocol.table.SharedMappingFields.REMOVED;
+import static io.synap.protocol.table.SharedMappingFields.START;
+import static io.synap.protocol.table.SharedMappingFields.STOP;
+import static io.synap.protocol.table.SharedMappingFields.XX;
+
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on sorted sets. Immutable. */
+final class SortedSetMappings {
+    private static final FieldSchema SCORED_MEMBER = type(
+            "ScoredMember",
+            any("member", "The member."),
+            any("score", "The score: a number, \"inf\" or \"-inf\". It is null for a member that is absent."));
+
+    private static final Argument MIN =
+            FieldType.NUMBER.named("min", "The lowest score, such as 5, \"(5\" to exclude it, or \"-inf\".");
+    private static final Argument MAX =
+            FieldType.NUMBER.named("max", "The highest score, such as 5, \"(5\" to exclude it, or \"inf\".");
+    private static final Argument OFFSET = FieldType.INTEGER.named("offset", "How many to skip.");
+    private static final Argument WEIGHTS = FieldType.NUMBERS.named("weights", "A factor for the scores of each key.");
+    private static final Argument AGGREGATE = FieldType.WORD
+            .named("aggregate", "How the scores of a member are combined; sum if it is absent.")
+            .oneOf("sum", "min", "max");
+
+    private static final Result SCORE = RespReplyConversion.NUMBER.named(
+            "score", "The score: a number, \"inf\" or \"-inf\". It is null for a member that is absent.");
+    private static final Result RANK =
+            RespReplyConversion.POSITION.named("rank", "The position, from 0; null if the member is absent.");
+    private static final Result ZRANGE_MEMBERS = RespReplyConversion.SCORED
+            .named("members", "The members with their scores.")
+            .as(arrayOf(SCORED_MEMBER));
+    private static final Result MEMBER_RESULT = RespReplyConversion.VALUE.named("member", "The member.");
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping(
+                            "sortedset.zadd",
+                            "ZADD",
+                            KEY,
+                            NX,
+                            XX,
+                            FieldType.FLAG.named("gt", "Change a score only if it becomes higher."),
+                            FieldType.FLAG.named("lt", "Change a score only if it becomes lower."),
+                            CH,
+                            ifGiven(
+                                    FieldType.NUMBER.named(
+                                            "score",
+                                            "The score: a number, \"inf\" or \"-inf\". It is null for a member that is"
+                                                    + " absent."),
+                                    MEMBER),
+                            ifGiven(FieldType.SCORED.named(
+                                    "members", "Objects with member and score, or only members if scores is given.")))
+                    .answers(ADDED, echo(KEY))
+                    .at(post("/api/v1/sorted-sets/{key}/members"))
+                    .at(post("/sortedset/{key}/zadd").compatible()),
+            mapping("sortedset.zincrby", "ZINCRBY", KEY, INCREMENT.alias("score"), MEMBER)
+                    .answers(SCORE, echo(KEY))
+                    .at(post("/api/v1/sorted-sets/{key}/members/{member}/incr"))
+                    .at(post("/sortedset/{key}/zincrby").compatible()),
+            mapping("sortedset.zrem", "ZREM", KEY, MEMBERS)
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/api/v1/sorted-sets/{key}/remove"))
+                    .at(post("/sortedset/{key}/zrem").compatible()),
+            mapping("sortedset.zcard", "ZCARD", KEY)
+                    .answers(COUNT_RESULT, echo(KEY))
+                    .at(get("/sortedset/{key}/zcard").compatible()),
+            mapping("sortedset.zscore", "ZSCORE", KEY, MEMBER)
+                    .answers(SCORE, echo(KEY), echo(MEMBER))
+                    .at(get("/api/v1/sorted-sets/{key}/members/{member}"))
+                    .at(get("/sortedset/{key}/{member}/zscore").compatible()),
+            mapping("sortedset.zmscore", "ZMSCORE", KEY, MEMBERS)
+                    .answers(RespReplyConversion.VALUES.named("scores", "The score of each member."), echo(KEY))
+                    .at(post("/sortedset/{key}/zmscore").compatible()),
+            mapping("sortedset.zrank", "ZRANK", KEY, MEMBER)
+                    .answers(RANK, echo(KEY), echo(MEMBER))
+                    .at(get("/sortedset/{key}/{member}/zrank").compatible()),
+            mapping("sortedset.zrevrank", "ZREVRANK", KEY, MEMBER)
+                    .answers(RANK, echo(KEY), echo(MEMBER))
+                    .at(get("/sortedset/{key}/{member}/zrevrank").compatible()),
+            mapping("sortedset.zcount", "ZCOUNT", KEY, MIN.orElse("-inf"), MAX.orElse("inf"))
+                    .answers(COUNT_RESULT, echo(KEY))
+                    .at(get("/sortedset/{key}/zcount").compatible()),
+            mapping("sortedset.zrange", "ZRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
+                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .at(get("/api/v1/sorted-sets/{key}"))
+                    .at(get("/sortedset/{key}/zrange").compatible()),
+            mapping("sortedset.zrevrange", "ZREVRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
+                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .at(get("/sortedset/{key}/zrevrange").compatible()),
+            mapping(
+                            "sortedset.zrangebyscore",
+                            "ZRANGEBYSCORE",
+                            KEY,
+                            MIN.orElse("-inf"),
+                            MAX.orElse("inf"),
+                            word("WITHSCORES"),
+                            ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1")))
+                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .at(get("/api/v1/sorted-sets/{key}/members"))
+                    .at(get("/sortedset/{key}/zrangebyscore").compatible()),
+            mapping(
+                            "sortedset.zrevrangebyscore",
+                            "ZREVRANGEBYSCORE",
+                            KEY,
+                            MAX.orElse("inf"),
+                            MIN.orElse("-inf"),
+                            word("WITHSCORES"),
+                            ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1")))
+                    .answers(ZRANGE_MEMBERS, echo(KEY)),
+            mapping(
+                            "sortedset.zrangebylex",
+                            "ZRANGEBYLEX",
+                            KEY,
+                            FieldType.VALUE
+                                    .named(
+                                            "min",
+                                            "The first member: \"[a\" includes it, \"(a\" excludes it, and \"-\" is"
+                                                    + " the start.")
+                                    .orElse("-"),
+                            FieldType.VALUE
+                                    .named("max", "The last member, in the same form; \"+\" is the end.")
+                                    .orElse("+"),
+                            ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1")))
+                    .answers(MEMBERS_RESULT, echo(KEY)),
+            mapping("sortedset.zrandmember", "ZRANDMEMBER", KEY, COUNT.orElse("1"), word("WITHSCORES"))
+                    .answers(ZRANGE_MEMBERS, echo(KEY)),
+            mapping(
+                            "sortedset.zscan",
+                            "ZSCAN",
+                            KEY,
+                            CURSOR.orElse("0"),
+                            ifGiven(word("MATCH"), PATTERN),
+                            word("COUNT"),
+                            LIMIT.orElse("100"))
+                    .answers(
+                            RespReplyConversion.SCORED
+                                    .named("data", "The members with their scores.")
+                                    .as(arrayOf(SCORED_MEMBER))
+                                    .from(1),
+                            METADATA.from(0)),
+            mapping("sortedset.zpopmin", "ZPOPMIN", KEY, COUNT.orElse("1"))
+                    .answers(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
+                    .at(post("/api/v1/sorted-sets/{key}/popmin"))
+                    .at(post("/sortedset/{key}/zpopmin").compatible()),
+            mapping("sortedset.zpopmax", "ZPOPMAX", KEY, COUNT.orElse("1"))
+                    .answers(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
+                    .at(post("/sortedset/{key}/zpopmax").compatible()),
+            mapping("sortedset.bzpopmin", "BZPOPMIN", KEYS, TIMEOUT)
+                    .answers(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
+            mapping("sortedset.bzpopmax", "BZPOPMAX", KEYS, TIMEOUT)
+                    .answers(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
+            mapping("sortedset.zremrangebyrank", "ZREMRANGEBYRANK", KEY, START, STOP)
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/sortedset/{key}/zremrangebyrank").compatible()),
+            mapping("sortedset.zremrangebyscore", "ZREMRANGEBYSCORE", KEY, MIN.orElse("-inf"), MAX.orElse("inf"))
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/sortedset/{key}/zremrangebyscore").compatible()),
+            mapping(
+                            "sortedset.zinterstore",
+                            "ZINTERSTORE",
+                            DESTINATION,
+                            lengthOf(KEYS),
+                            KEYS,
+                            ifGiven(word("WEIGHTS"), WEIGHTS),
+                            ifGiven(word("AGGREGATE"), AGGREGATE))
+                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .at(post("/sortedset/zinterstore").compatible()),
+            mapping(
+                            "sortedset.zunionstore",
+                            "ZUNIONSTORE",
+                            DESTINATION,
+                            lengthOf(KEYS),
+                            KEYS,
+                            ifGiven(word("WEIGHTS"), WEIGHTS),
+                            ifGiven(word("AGGREGATE"), AGGREGATE))
+                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .at(post("/sortedset/zunionstore").compatible()),
+            mapping("sortedset.zdiffstore", "ZDIFFSTORE", DESTINATION, lengthOf(KEYS), KEYS)
+                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .at(post("/sortedset/zdiffstore").compatible()));
+
+    private SortedSetMappings() {}
+}

@@ -1,0 +1,124 @@
+package io.synap.server.core.admin;
+
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.NUMBER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.server.core.admin.AdminFields.STATUS;
+
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+
+/** The fields of the commands on the performance monitor. Immutable. */
+public final class PerformanceFields {
+    // Arguments.
+    static final Field OPERATION = string(
+            "operation", "Such as kv.get, queue.publish, log.fsync, GET /api/v1/kv/{key} or custom.checkout_seconds.");
+    static final Field MEAN_MS = number("mean_ms", "The mean duration.");
+    public static final Field FORMAT =
+            string("format", "The form of the report; json by default.").oneOf("json", "html");
+    static final Field METRIC_NAME = string(
+            "name",
+            "The name of the metric: lower-case letters, digits and underscores. That of a counter ends with _total.");
+    static final Field TYPE = string("type", "One of counter, gauge and histogram.");
+    static final Field HELP = string("help", "What the metric means.");
+    static final Field LABELS = map("labels", STRING, "The labels of the series, at most 8.");
+    static final Field VALUE =
+            number("value", "What a counter adds (1 by default), a gauge becomes, or a histogram counts.");
+    static final Field VALUES = array("values", NUMBER, "Up to 1000 values for a histogram, instead of value.");
+    static final Field BUCKETS = array("buckets", NUMBER, "Up to 30 ascending upper bounds of a histogram.");
+
+    // Members of results.
+    private static final Field LEVEL = string("level", "One of ok, warning, error and critical.");
+    static final Field TIME_MS = integer("time_ms", "When the figures were read.");
+    static final Field WINDOW_MS = integer("window_ms", "The time that they cover.");
+    static final Field REQUESTS =
+            integer("requests", "HTTP requests, WebSocket messages and Redis commands in the window.");
+    static final Field REQUESTS_PER_SECOND = number("requests_per_second", "How many there were in a second.");
+    static final Field FAULTS = integer("faults", "Requests that have failed because of the server.");
+    static final Field CPU_PERCENT = number("cpu_percent", "The processor time of the process; 100 is all processors.");
+    static final Field EVENT_LOOP_PERCENT =
+            number("event_loop_percent", "The processor time of the busiest event loop.");
+    static final Field MEMORY_PERCENT =
+            number("memory_percent", "The resident memory of the process, of that of the machine or container.");
+    static final Field DATA_PERCENT = number("data_percent", "The stored data, of its limit.");
+    static final Field DISK_PERCENT = number("disk_percent", "The used part of the file system that holds the data.");
+    static final Field ERROR_RATE_PERCENT = number("error_rate_percent", "The faults, of all requests.");
+    static final Field SAMPLE_COUNT = integer("count", "How many values or operations were counted.");
+    static final Field SERIES_VALUE = VALUE.about("The value of a counter or a gauge, or the sum of a histogram.");
+
+    // Objects, and groups of fields.
+    private static final FieldSchema PERFORMANCE_RESOURCE = type(
+            "PerformanceResource",
+            METRIC_NAME.about("One of cpu, event_loop, memory, data, disk and error_rate."),
+            number("percent", "The value in percent."),
+            optional(integer("threshold_percent", "Values above it are findings.")),
+            LEVEL,
+            optional(integer("used_bytes", "What is used."), integer("max_bytes", "What can be used.")));
+    static final Field RESOURCES =
+            array("resources", PERFORMANCE_RESOURCE, "The use of processors, memory and disk, and the error rate.");
+    private static final FieldSchema PERFORMANCE_FINDING = type(
+            "PerformanceFinding",
+            string("metric", "The name of a resource, or regression."),
+            optional(OPERATION.about("The operation of a regression.")),
+            LEVEL,
+            VALUE.about("The value in percent."),
+            integer("threshold", "Values above it are findings."),
+            string("summary", "The finding as a sentence."));
+    static final Field FINDINGS =
+            array("findings", PERFORMANCE_FINDING, "What is over its threshold, the worst first.");
+    private static final FieldSchema LOAD = FieldSchema.of(
+            STATUS.about("One of ok, warning, error and critical."),
+            TIME_MS,
+            WINDOW_MS,
+            REQUESTS,
+            REQUESTS_PER_SECOND,
+            FAULTS);
+    private static final FieldSchema PERFORMANCE_OPERATION = type(
+            "PerformanceOperation",
+            OPERATION,
+            SAMPLE_COUNT,
+            number("per_second", "How many there were in a second."),
+            MEAN_MS,
+            number("p50_ms", "A percentile of the duration, estimated from buckets."),
+            number("p95_ms", "A percentile of the duration, estimated from buckets."),
+            number("p99_ms", "A percentile of the duration, estimated from buckets."),
+            optional(
+                    number("baseline_ms", "The usual mean duration."),
+                    number("change_percent", "By how much the mean exceeds the baseline.")),
+            LEVEL);
+    private static final FieldSchema PERFORMANCE_POINT = type(
+            "PerformancePoint",
+            TIME_MS,
+            REQUESTS_PER_SECOND,
+            CPU_PERCENT,
+            EVENT_LOOP_PERCENT,
+            MEMORY_PERCENT,
+            DATA_PERCENT,
+            DISK_PERCENT,
+            ERROR_RATE_PERCENT);
+    static final FieldSchema OVERVIEW = FieldSchema.of(
+            LOAD,
+            RESOURCES,
+            FINDINGS,
+            array("operations", PERFORMANCE_OPERATION, "The operations that have run in the window."),
+            array("history", PERFORMANCE_POINT, "Six points for each of the last 60 windows, the oldest first."));
+    static final FieldSchema PERFORMANCE_BASELINE =
+            type("PerformanceBaseline", OPERATION, MEAN_MS, string("source", "One of configured, set and captured."));
+    static final Field BASELINES = array("baselines", PERFORMANCE_BASELINE, "The baselines.");
+    private static final FieldSchema CUSTOM_SERIES = type("CustomSeries", LABELS, SERIES_VALUE, optional(SAMPLE_COUNT));
+    private static final FieldSchema CUSTOM_METRIC = type(
+            "CustomMetric",
+            METRIC_NAME,
+            TYPE,
+            HELP,
+            array("series", CUSTOM_SERIES, "One for each combination of labels."));
+    static final Field METRICS = array("metrics", CUSTOM_METRIC, "The custom metrics.");
+
+    private PerformanceFields() {}
+}

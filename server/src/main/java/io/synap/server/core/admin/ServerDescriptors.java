@@ -1,0 +1,318 @@
+package io.synap.server.core.admin;
+
+import static io.synap.protocol.command.CommandFlag.BLOCKING;
+import static io.synap.protocol.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.LOADING;
+import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
+import static io.synap.protocol.command.CommandFlag.NO_AUTH;
+import static io.synap.protocol.command.CommandFlag.READONLY;
+import static io.synap.protocol.command.CommandFlag.STALE;
+import static io.synap.protocol.command.CommonFields.COUNT;
+import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.ofValue;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.NULL;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.mapOf;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+import static io.synap.server.core.admin.AdminFields.CLIENT;
+import static io.synap.server.core.admin.AdminFields.COLLAPSED;
+import static io.synap.server.core.admin.AdminFields.COMMAND;
+import static io.synap.server.core.admin.AdminFields.DURATION_MS;
+import static io.synap.server.core.admin.AdminFields.EVENT;
+import static io.synap.server.core.admin.AdminFields.ID;
+import static io.synap.server.core.admin.AdminFields.NAME;
+import static io.synap.server.core.admin.AdminFields.OPERATION_RESULT;
+import static io.synap.server.core.admin.AdminFields.PROFILED_METHOD;
+import static io.synap.server.core.admin.AdminFields.REASON;
+import static io.synap.server.core.admin.AdminFields.REQUEST_ID;
+import static io.synap.server.core.admin.AdminFields.SECTION;
+import static io.synap.server.core.admin.AdminFields.SETTINGS;
+import static io.synap.server.core.admin.AdminFields.SETTING_VALUE;
+import static io.synap.server.core.admin.AdminFields.SLOW_COMMAND;
+import static io.synap.server.core.admin.AdminFields.STATUS;
+import static io.synap.server.core.admin.PerformanceFields.CPU_PERCENT;
+import static io.synap.server.core.admin.PerformanceFields.DATA_PERCENT;
+import static io.synap.server.core.admin.PerformanceFields.DISK_PERCENT;
+import static io.synap.server.core.admin.PerformanceFields.ERROR_RATE_PERCENT;
+import static io.synap.server.core.admin.PerformanceFields.EVENT_LOOP_PERCENT;
+import static io.synap.server.core.admin.PerformanceFields.FAULTS;
+import static io.synap.server.core.admin.PerformanceFields.FINDINGS;
+import static io.synap.server.core.admin.PerformanceFields.MEMORY_PERCENT;
+import static io.synap.server.core.admin.PerformanceFields.REQUESTS;
+import static io.synap.server.core.admin.PerformanceFields.REQUESTS_PER_SECOND;
+import static io.synap.server.core.admin.PerformanceFields.RESOURCES;
+import static io.synap.server.core.admin.PerformanceFields.TIME_MS;
+import static io.synap.server.core.admin.PerformanceFields.WINDOW_MS;
+
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.Route;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+
+/** The commands on the server itself. Immutable. */
+public final class ServerDescriptors {
+    // These routes have handlers of their own.
+    public static final Route SNAPSHOT_ROUTE = post("/snapshot")
+            .withPrefixAlias()
+            .about("Take a snapshot now; answered when it is on disk, or 202 with Prefer: respond-async.")
+            .answers(OPERATION_RESULT);
+
+    public static final Route HEALTH_ROUTE = get("/health")
+            .withPrefixAlias()
+            .about("Whether the server is healthy, with its version.")
+            .answers(
+                    STATUS,
+                    string("service", "Always synap."),
+                    string("version", "The version of the server."),
+                    integer("uptime_ms", "The time since its start."),
+                    flag("ready", "Whether it can answer requests."),
+                    optional(REASON));
+
+    public static final Route LIVE_ROUTE = get("/health/live")
+            .withPrefixAlias()
+            .about("Whether the process is running.")
+            .answers(STATUS);
+
+    public static final Route READY_ROUTE = get("/health/ready")
+            .withPrefixAlias()
+            .about("Whether requests can be served: 200, or 503 with the reason. A full disk is reported too, at 200.")
+            .answers(STATUS, optional(REASON));
+
+    public static final Route LOKI_READY_ROUTE = get("/ready")
+            .about("The same as /health/ready, at the path where clients of Loki ask.")
+            .answers(STATUS, optional(REASON));
+
+    public static final Route THRESHOLDS_ROUTE = get("/health/metrics")
+            .withPrefixAlias()
+            .about("Whether something is over its threshold; what it is, for clients that may read metrics.")
+            .answers(STATUS, optional(RESOURCES, FINDINGS));
+
+    public static final Route METRICS_ROUTE =
+            get("/metrics").withPrefixAlias().answersAs("text/plain").about("Metrics in Prometheus' text format.");
+
+    public static final Route SUMMARY_ROUTE = get("/metrics/summary")
+            .withPrefixAlias()
+            .about("The main figures of the performance monitor.")
+            .answers(
+                    STATUS,
+                    TIME_MS,
+                    WINDOW_MS,
+                    REQUESTS,
+                    REQUESTS_PER_SECOND,
+                    FAULTS,
+                    CPU_PERCENT,
+                    EVENT_LOOP_PERCENT,
+                    optional(MEMORY_PERCENT, DATA_PERCENT, DISK_PERCENT),
+                    ERROR_RATE_PERCENT,
+                    integer("finding_count", "How many resources and operations are over their thresholds."));
+
+    public static final Route COMMAND_ROUTE = post("/api/v1/command")
+            .about("Execute any command by name.")
+            .reads(ofValue(COMMAND, "The command and its arguments."))
+            .answers(
+                    SUCCESS,
+                    REQUEST_ID,
+                    any("payload", "The result of the command; null if it has failed."),
+                    string("error", "Why the command has failed.").orNull(),
+                    field("code", anyOf(JsonType.ERROR_CODE, NULL), "The stable name of the error."),
+                    optional(
+                            array("ignored", STRING, "The fields of the payload that the command has not read."),
+                            integer("replicas", "How many replicas have the write, if replicas was asked for.")));
+
+    public static final Route PROFILE_ROUTE = post("/api/v1/profile")
+            .query(optional(DURATION_MS, EVENT, COLLAPSED))
+            .answers(
+                    string("sampler", "How the samples were taken.").oneOf("cpu_time", "execution", "allocation"),
+                    string("unit", "The unit of the weights.").oneOf("microseconds", "samples", "bytes"),
+                    integer("started_ms", "When the recording started."),
+                    integer("duration_ms", "How long it lasted."),
+                    integer("samples", "The number of samples."),
+                    integer("lost_samples", "The samples that the recorder had no room for."),
+                    integer("weight", "The weight of all samples."),
+                    array("methods", PROFILED_METHOD, "The 30 methods with the most weight of their own."),
+                    string("flame_graph", "An HTML page that loads nothing."),
+                    optional(string(
+                            "collapsed",
+                            "One line for each stack: the thread and the frames with semicolons between them,"
+                                    + " a blank, the weight.")));
+
+    public static final Route BACKUP_ROUTE = post("/backups")
+            .withPrefixAlias()
+            .about("Back up into the folder backups of the data directory; answered when it is verified, or 202 with"
+                    + " Prefer: respond-async.")
+            .query(NAME)
+            .answers(OPERATION_RESULT);
+
+    public static final List<CommandSpec> ALL = List.of(
+            server(Permission.READ, "COMMAND", -1, "Describes the commands.", LOADING, STALE),
+            server(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE),
+            server(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings."),
+            server(Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
+                    .with(CommandTrait.SECRETS),
+            server(Permission.READ, "TIME", 1, "Returns the server's time.", LOADING, STALE, FAST),
+            server(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST),
+            server(Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
+                    .on(PermissionDomain.KV),
+            server(Permission.READ, "MODULE", -2, "Lists modules; there are none.", NOSCRIPT, LOADING, STALE),
+            admin("MONITOR", 1, "Shows the commands that clients send.", NOSCRIPT, LOADING, STALE),
+            server(Permission.ADMIN, "SLOWLOG", -2, "Lists slow commands."),
+            server(Permission.ADMIN, "LATENCY", -2, "Reports latency events."),
+            server(Permission.ADMIN, "ROLE", 1, "Returns the role in replication.", NOSCRIPT, LOADING, STALE, FAST),
+            admin("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE),
+            admin("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE),
+            server(
+                            Permission.READ,
+                            "REPLCONF",
+                            -2,
+                            "Tells another server where its replicas connect.",
+                            NOSCRIPT,
+                            LOADING,
+                            STALE,
+                            NO_AUTH)
+                    .with(CommandTrait.SECRETS),
+            admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE),
+            server(Permission.READ, "CLUSTER", -2, "Reports on the cluster."),
+            admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE),
+            server(
+                            Permission.READ,
+                            "WAIT",
+                            3,
+                            "Waits until replicas have the last write of the connection.",
+                            NOSCRIPT,
+                            BLOCKING)
+                    .with(CommandTrait.WAITS),
+            server(
+                            Permission.READ,
+                            "WAITAOF",
+                            4,
+                            "Waits until the last write of the connection is on disk, here and on replicas.",
+                            NOSCRIPT,
+                            BLOCKING)
+                    .with(CommandTrait.WAITS),
+            admin("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT)
+                    .with(CommandTrait.RESPONDS_ASYNC)
+                    .at(SNAPSHOT_ROUTE),
+            admin("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT),
+            admin("BGREWRITEAOF", 1, "Takes a snapshot and trims the log.", NOSCRIPT),
+            server(Permission.READ, "LASTSAVE", 1, "Returns the time of the last snapshot.", LOADING, STALE, FAST),
+            admin("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE),
+            // What the Redis protocol does not have, or has as a subcommand.
+            named(Permission.READ, "info", "Returns information about the server.")
+                    .takes(optional(SECTION))
+                    .answers(ofValue(mapOf(ANY), "Figures by their names, as in INFO of the Redis protocol."))
+                    .at(get("/info").withPrefixAlias().about("Information about the server, or one section of it.")),
+            named(Permission.READ, "command.list", "Lists the names of all commands.")
+                    .answers(array("commands", STRING, "The names of the commands."), COUNT),
+            named(Permission.ADMIN, "config.show", "Lists the settings in force.")
+                    .answers(SETTINGS, COUNT)
+                    .at(get("/config").withPrefixAlias().about("The settings in force, and where they come from.")),
+            named(Permission.ADMIN, "config.reload", "Reads the configuration file again.")
+                    .answers(SETTINGS, COUNT)
+                    .at(post("/config/reload")
+                            .withPrefixAlias()
+                            .about("Read the configuration file again. The answer lists what has changed;"
+                                    + " applied is false for settings that need a restart.")),
+            named(
+                            Permission.ADMIN,
+                            "config.set",
+                            "Changes a live setting of this server, or a replicated one of its cluster.")
+                    .takes(NAME, SETTING_VALUE)
+                    .answers(SUCCESS)
+                    .at(put("/api/v1/config/{name}")),
+            named(Permission.ADMIN, "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")
+                    .answers(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
+                    .at(get("/api/v1/slowlog")),
+            named(Permission.ADMIN, "slowlog.reset", "Empties the slow log.")
+                    .answers(SUCCESS)
+                    .at(delete("/api/v1/slowlog")),
+            named(Permission.ADMIN, "client.list", "Lists the connections of all transports.")
+                    .answers(array("clients", CLIENT, "The connections."), COUNT)
+                    .at(get("/clients").withPrefixAlias()),
+            named(Permission.ADMIN, "client.kill", "Closes a connection.")
+                    .takes(ID)
+                    .answers(flag("disconnected", "Whether the connection was closed."))
+                    .at(delete("/clients/{id}")
+                            .withPrefixAlias()
+                            .about("Disconnect the client of any transport that has this id in the list.")),
+            route(Permission.READ, "server.health", "Returns whether the server is healthy.")
+                    .counts(RateLimitClass.FREE)
+                    .withoutLogin()
+                    .at(HEALTH_ROUTE)
+                    .at(LIVE_ROUTE)
+                    .at(READY_ROUTE)
+                    .at(LOKI_READY_ROUTE)
+                    .at(THRESHOLDS_ROUTE),
+            route(Permission.READ, "server.metrics", "Returns metrics.")
+                    .counts(RateLimitClass.FREE)
+                    .with(CommandTrait.ON_ALL_NAMES)
+                    .at(METRICS_ROUTE)
+                    .at(SUMMARY_ROUTE),
+            route(Permission.READ, "server.page", "Returns a web page, or one of its files.")
+                    .withoutLogin()
+                    .pathVariables(string("file", "The name of the file.")),
+            route(Permission.READ, "server.openapi", "Returns the description of all routes.")
+                    .withoutLogin(),
+            route(Permission.READ, "server.connect", "Opens a WebSocket.")
+                    .withoutLogin()
+                    .with(CommandTrait.ON_LEADER),
+            // The command in it counts.
+            route(Permission.READ, "server.call", "Executes a command by its name.")
+                    .counts(RateLimitClass.FREE)
+                    .withoutLogin()
+                    .with(CommandTrait.ON_LEADER)
+                    .at(COMMAND_ROUTE),
+            route(Permission.READ, "server.mcp", "Answers a request of the Model Context Protocol.")
+                    .counts(RateLimitClass.FREE)
+                    .with(CommandTrait.ON_LEADER),
+            route(Permission.ADMIN, "server.profile", "Records where the server spends its time, as a flame graph.")
+                    .at(PROFILE_ROUTE),
+            route(Permission.ADMIN, "server.backup", "Takes a backup.")
+                    .flagged(READONLY)
+                    .with(CommandTrait.RESPONDS_ASYNC)
+                    .at(BACKUP_ROUTE));
+
+    private ServerDescriptors() {}
+
+    private static CommandSpec server(
+            Permission permission, String name, int arity, String summary, CommandFlag... flags) {
+        return CommandSpec.other(CommandFamily.SERVER, permission, "server." + name.toLowerCase(Locale.ROOT), summary)
+                .redis(name, arity, KeySpec.NONE, flags)
+                .unnamed();
+    }
+
+    private static CommandSpec admin(String name, int arity, String summary, CommandFlag... flags) {
+        CommandFlag[] all = Arrays.copyOf(flags, flags.length + 1);
+        all[flags.length] = CommandFlag.ADMIN;
+        return server(Permission.ADMIN, name, arity, summary, all);
+    }
+
+    private static CommandSpec named(Permission permission, String name, String summary) {
+        return CommandSpec.other(CommandFamily.SERVER, permission, name, summary);
+    }
+
+    /** One that only HTTP has. */
+    private static CommandSpec route(Permission permission, String name, String summary) {
+        return named(permission, name, summary).unnamed();
+    }
+}

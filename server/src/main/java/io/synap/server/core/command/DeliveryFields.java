@@ -1,0 +1,78 @@
+package io.synap.server.core.command;
+
+import static io.synap.protocol.command.CommonFields.CODE;
+import static io.synap.protocol.command.CommonFields.ERROR;
+import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
+
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+
+/** The fields of the commands on queues and consumer groups alike. Immutable. */
+public final class DeliveryFields {
+    // Arguments.
+    public static final Field FORCE = flag("force", "Delete it although it is internal.");
+    public static final Field DEAD_LETTERS_MAX = integer(
+                    "dead_letters_max", "The most dead letters; the oldest are removed first. With 0 none is kept.")
+            .range(0, Integer.MAX_VALUE);
+    public static final Field CONSUMER = string("consumer", "The name of the consumer.");
+    public static final Field NO_ACK = flag("no_ack", "Count it as acknowledged when it is delivered.");
+    public static final Field RECEIPT =
+            string("receipt", "Names one delivery. It is needed to acknowledge, return or reject it.");
+    public static final Field RECEIPTS = array("receipts", STRING, "The receipts of the deliveries.");
+    public static final Field BACKOFF = flag("backoff", "Wait for the backoff, which doubles with each failure.");
+    public static final Field RELEASE = flag("release", "Return it unprocessed, so that the delivery does not count.");
+    public static final Field DELIVERY_ERROR =
+            string("error", "Why the delivery has failed. It is kept with the dead letter.");
+    public static final Field REASON =
+            string("reason", "Only dead letters with this reason, such as rejected or max_deliveries.");
+    public static final Field ERROR_FILTER = string("error", "Only dead letters whose error contains this text.");
+    public static final Field DIED_FROM_MS =
+            integer("died_from_ms", "Only those that became dead letters at this time or later.");
+    public static final Field DIED_BEFORE_MS =
+            integer("died_before_ms", "Only those that became dead letters before this time.");
+    public static final Field REDRIVE_LIMIT = integer("limit", "The most dead letters to deliver again.");
+    public static final Field RATE_PER_SECOND =
+            integer("rate_per_second", "The most dead letters in a second; 0 for no limit.");
+
+    // Members of results.
+    public static final Field INTERNAL = flag("internal", "Present if the server has created it for its own data.");
+    public static final Field INTERNAL_NAMES =
+            array("internal", STRING, "Those of the names that are internal to the server. Absent if there is none.");
+    public static final Field DELAYED = integer("delayed", "How many wait for the end of a delay or a backoff.");
+    public static final Field DEAD_LETTERS = integer("dead_letters", "The number of dead letters.");
+    public static final Field DELIVERY_COUNT =
+            integer("delivery_count", "The deliveries that count towards max_deliveries.");
+    public static final Field REDELIVERED = flag(
+            "redelivered",
+            "Whether it was delivered before, also if that delivery was released or its connection was lost.");
+    public static final Field DEATH_REASON =
+            string("reason", "Why it became a dead letter, such as rejected or max_deliveries.");
+    public static final Field REDRIVEN = integer("redriven", "The number of dead letters that were delivered again.");
+    public static final Field PURGED = integer("purged", "The number of those that were purged.");
+
+    // Objects, and groups of fields.
+    public static final FieldSchema DEAD_LETTER_FILTER = optional(REASON, ERROR_FILTER, DIED_FROM_MS, DIED_BEFORE_MS);
+    private static final FieldSchema RESULT = type(
+            "Result", optional(RECEIPT, string("offset", "The offset of the event.")), SUCCESS, optional(CODE, ERROR));
+    public static final Field RESULTS =
+            array("results", RESULT, "One result for each item of the request, in its order.");
+    public static final FieldSchema ITEM_RESULTS = FieldSchema.of(
+            RESULTS,
+            integer("done", "The number of items that were done."),
+            integer("refused", "The number of items that were refused."));
+    public static final FieldSchema REDRIVE_STATE = type(
+            "RedriveState",
+            flag("active", "Whether a redrive is running."),
+            flag("halted", "Whether the redrive has stopped by itself, because too many became dead letters again."),
+            REDRIVEN,
+            integer("died_again", "How many of them became dead letters again."));
+
+    private DeliveryFields() {}
+}

@@ -1,0 +1,159 @@
+package io.synap.server.data.collection.json;
+
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RetrySafety;
+import io.synap.protocol.table.FieldType;
+import io.synap.protocol.table.RespCommandMapping;
+import io.synap.protocol.table.RespCommandMappings;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** The named commands of collections and scripts. Most derive from {@link RespCommandMappings} and their Redis commands. Immutable. */
+public final class CollectionDescriptors {
+    static final Field ARGS = array("args", ANY, "The name of a Redis command, and its arguments.");
+
+    private static final FieldSchema USAGE = FieldSchema.of(
+            integer("memory_bytes", "The memory of these keys."),
+            map("operations", INTEGER, "How often each command was called by name or route since the start."));
+
+    static final List<CommandSpec> STATISTICS = List.of(
+            stats(CommandFamily.HASH, "hash", "hashes").answers(keys("total_hashes"), items("total_fields"), USAGE),
+            stats(CommandFamily.LIST, "list", "lists").answers(keys("total_lists"), items("total_elements"), USAGE),
+            stats(CommandFamily.SET, "set", "sets").answers(keys("total_sets"), items("total_members"), USAGE),
+            stats(CommandFamily.SORTED_SET, "sortedset", "sorted sets")
+                    .answers(
+                            keys("total_keys"),
+                            items("total_members"),
+                            number("avg_members_per_key", "The average number of members."),
+                            USAGE),
+            stats(CommandFamily.GEO, "geospatial", "sorted sets")
+                    .answers(
+                            keys("total_keys"),
+                            items("total_locations"),
+                            USAGE,
+                            calls("geoadd", "geodist", "georadius", "geopos", "geohash")),
+            stats(CommandFamily.BITMAP, "bitmap", "strings")
+                    .answers(
+                            keys("total_bitmaps"),
+                            items("total_bits"),
+                            USAGE,
+                            calls("setbit", "getbit", "bitcount", "bitop", "bitpos", "bitfield")),
+            stats(CommandFamily.HYPERLOGLOG, "hyperloglog", "HyperLogLogs")
+                    .answers(
+                            keys("total_hlls"),
+                            integer("total_cardinality", "The sum of their estimates."),
+                            USAGE,
+                            calls("pfadd", "pfcount", "pfmerge")));
+
+    private static final List<CommandSpec> OTHERS = List.of(
+            general("redis.call", "Executes a command of the Redis protocol.")
+                    .flagged(CommandFlag.WRITE)
+                    .with(CommandTrait.RETURNS_DATA)
+                    .retried(RetrySafety.IN_SESSION),
+            general("redis.call_ro", "Executes a command of the Redis protocol that only reads.")
+                    .flagged(CommandFlag.READONLY),
+            ofAllScripts("flush", "Removes all scripts from the cache.")
+                    .answers(integer("cleared", "How many scripts were removed.")),
+            ofAllScripts("kill", "Stops the long scripts that have not written.")
+                    .answers(flag("terminated", "Whether a script was running, and was stopped.")));
+
+    private CollectionDescriptors() {}
+
+    /** These Redis commands, and the named commands. A Redis command gives up its name if a mapping needs it. */
+    public static List<CommandSpec> with(List<List<CommandSpec>> redisCommands) {
+        Map<String, CommandSpec> byRedisName = new HashMap<>();
+        List<CommandSpec> all = new ArrayList<>();
+        redisCommands.stream().flatMap(List::stream).forEach(spec -> {
+            byRedisName.put(spec.redisName(), spec);
+            all.add(RespCommandMappings.find(spec.name()) == null ? spec : spec.renamed("resp." + spec.name()));
+        });
+        all.addAll(OTHERS);
+        all.addAll(STATISTICS);
+        for (RespCommandMapping row : RespCommandMappings.ALL) {
+            all.add(of(row, Objects.requireNonNull(byRedisName.get(row.redisName()), row.name())));
+        }
+        return all;
+    }
+
+    private static CommandSpec of(RespCommandMapping row, CommandSpec redis) {
+        CommandSpec spec = redis.renamed(row.name()).redis("", 0, KeySpec.NONE).named();
+        for (RespCommandMapping.Argument argument : row.fields()) {
+            if (argument.type() == FieldType.KEY || argument.type() == FieldType.KEYS) {
+                spec = spec.of(ResourceKind.KEY, argument.field());
+            }
+        }
+        for (RespCommandMapping.Endpoint endpoint : row.endpoints()) {
+            spec = spec.at(endpoint.route());
+        }
+        if (redis.has(CommandFlag.BLOCKING)) {
+            spec = spec.with(CommandTrait.WAITS);
+        }
+        if (redis.mayWrite() && redis.keys().any()) {
+            spec = spec.flagged(CommandFlag.WRITE);
+        } else {
+            spec = spec.without(CommandTrait.RETURNS_DATA);
+        }
+        return spec.takes(row.request())
+                .answers(row.response())
+                .retried(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY);
+    }
+
+    /** The command that it carries needs the permissions, and counts in the quota. */
+    private static CommandSpec general(String name, String summary) {
+        return CommandSpec.other(CommandFamily.SERVER, Permission.READ, name, summary)
+                .takes(ARGS)
+                .answers(any("result", "The reply."))
+                .counts(RateLimitClass.FREE);
+    }
+
+    private static CommandSpec ofAllScripts(String verb, String summary) {
+        return CommandSpec.other(CommandFamily.SCRIPT, Permission.WRITE, "script." + verb, summary)
+                .with(CommandTrait.ON_ALL_NAMES)
+                .at(post("/script/" + verb).compatible());
+    }
+
+    private static CommandSpec stats(CommandFamily family, String prefix, String things) {
+        return CommandSpec.read(family, prefix + ".stats", "Returns figures about all " + things + ".")
+                .with(CommandTrait.ON_ALL_NAMES)
+                .at(get("/" + prefix + "/stats").compatible());
+    }
+
+    private static Field keys(String name) {
+        return integer(name, "The number of keys of this type.");
+    }
+
+    private static Field items(String name) {
+        return integer(name, "The number of their items.");
+    }
+
+    private static FieldSchema calls(String... verbs) {
+        String description = "How often the command was called by name or route since the start.";
+        return FieldSchema.of(Stream.of(verbs)
+                .map(verb -> integer(verb + "_count", description))
+                .toArray(Field[]::new));
+    }
+}

@@ -1,0 +1,78 @@
+package io.synap.server.data.collection.json;
+
+import static io.synap.protocol.command.CommonFields.MESSAGE;
+import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.mapOf;
+import static io.synap.protocol.command.Route.post;
+
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RetrySafety;
+import java.util.List;
+
+/** The named commands of transactions. Immutable. */
+public final class TransactionDescriptors {
+    static final Field CLIENT_ID = string("client_id", "The name of the transaction. The client chooses it.");
+    static final Field COMMANDS =
+            array("commands", mapOf(ANY), "Objects with command and payload; at most limits.command_batch_max.");
+    static final Field WATCH =
+            map("watch", INTEGER, "The version that each of these keys must have; 0 means that it is absent.");
+    static final Field WATCH_ROOMS =
+            map("watch_rooms", INTEGER, "The next offset that each of these rooms must have; 0 if it is absent.");
+    static final Field KEYS = array("keys", STRING, "The keys; at most limits.command_batch_max.");
+
+    public static final List<CommandSpec> ALL = List.of(
+            execution("run", "Executes several commands as one, if the watched keys are unchanged.")
+                    .takes(COMMANDS, optional(WATCH, WATCH_ROOMS))
+                    .retried(RetrySafety.IN_SESSION)
+                    .at(post("/api/v1/transactions")),
+            preparation("multi", "Begins to queue the writes that have a client_id."),
+            execution("exec", "Executes the queued writes as one, if the watched keys are unchanged.")
+                    .takes(optional(CLIENT_ID))
+                    .at(post("/transaction/exec").compatible()),
+            preparation("discard", "Drops the queued writes."),
+            preparation("unwatch", "Forgets the watched keys."),
+            CommandSpec.read(
+                            CommandFamily.KEY,
+                            "transaction.watch",
+                            "Returns the versions of keys, and keeps them for a client_id.")
+                    .of(ResourceKind.KEY, KEYS)
+                    .takes(KEYS, optional(CLIENT_ID))
+                    .answers(SUCCESS, MESSAGE, map("versions", INTEGER, "The version of each key; 0 if it is absent."))
+                    .at(post("/transaction/watch").compatible()));
+
+    private TransactionDescriptors() {}
+
+    /** One that changes no data. */
+    private static CommandSpec preparation(String verb, String summary) {
+        return CommandSpec.other(CommandFamily.KEY, Permission.WRITE, "transaction." + verb, summary)
+                .takes(optional(CLIENT_ID))
+                .answers(SUCCESS, MESSAGE)
+                .at(post("/transaction/" + verb).compatible());
+    }
+
+    private static CommandSpec execution(String verb, String summary) {
+        return CommandSpec.write(CommandFamily.KEY, "transaction." + verb, summary)
+                .answers(
+                        SUCCESS,
+                        optional(
+                                array("results", ANY, "The result of each command, or an object with error and code."),
+                                flag("aborted", "Present if a watched key has changed. Then nothing was executed."),
+                                MESSAGE))
+                .with(CommandTrait.RETURNS_DATA)
+                .counts(RateLimitClass.GENERAL);
+    }
+}

@@ -1,0 +1,58 @@
+package io.synap.server.data.feed;
+
+import static io.synap.protocol.command.CommonFields.CURSOR;
+import static io.synap.protocol.command.CommonFields.ENCODING;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
+
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+
+/** The fields of the commands on the change feed. Immutable. */
+final class ChangeFeedFields {
+    static final Field FAMILY =
+            string("family", "Only these families, separated by commas: kv, queue, stream, topic, system.");
+    static final Field FAMILIES = array("families", STRING, "The same as family, as a list.");
+    static final Field MATCH = string("match", "Only names that match one of these globs, separated by commas.");
+    static final Field FEED_CURSOR =
+            CURSOR.about("Continue after this cursor, or first for the oldest change. Without it the feed starts now.");
+    static final Field KEYS = string("keys", "Keys or globs, separated by commas.");
+    static final Field FROM_VERSION =
+            integer("from_version", "Start after this version. Then keys must be one key without wildcards.");
+    static final FieldSchema FEED_QUERY = optional(FEED_CURSOR, FAMILY, MATCH);
+    static final FieldSchema WATCH_QUERY = FieldSchema.of(KEYS, optional(CURSOR, FROM_VERSION));
+    static final FieldSchema CHANGE = type(
+            "Change",
+            string("family", "The kind of data.").oneOf("kv", "queue", "stream", "topic", "system"),
+            string("operation", "What has happened, such as set, del, published or appended."),
+            optional(
+                    string("name", "The key, queue, room or topic."),
+                    string("name_base64", "The field as base64, if it is not UTF-8.")),
+            integer("shard", "The shard of the name."),
+            integer("sequence", "The position in the shard. For a key it is the version."),
+            integer("timestamp", "The time of the change."),
+            optional(
+                    string("value", "The value of the key after the change."),
+                    string("value_base64", "The field as base64, if it is not UTF-8."),
+                    ENCODING,
+                    integer("expires_at", "The time at which the key expires."),
+                    string("from", "The former name of a renamed key."),
+                    string("from_base64", "The field as base64, if it is not UTF-8."),
+                    string("to", "The new name of a renamed key."),
+                    string("to_base64", "The field as base64, if it is not UTF-8."),
+                    string("group", "The consumer group."),
+                    string("group_base64", "The field as base64, if it is not UTF-8."),
+                    integer("count", "The number of messages or events."),
+                    flag("truncated", "The value is left out, because it has more than 64 KiB or is a collection."),
+                    integer("value_bytes", "The length of a value that is left out."),
+                    flag("superseded", "The key has changed again, and a later change has the value."),
+                    string("value_type", "The type of a collection."),
+                    integer("database", "The database, if it is not 0.")));
+
+    private ChangeFeedFields() {}
+}

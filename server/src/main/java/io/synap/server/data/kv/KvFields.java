@@ -1,0 +1,171 @@
+package io.synap.server.data.kv;
+
+import static io.synap.protocol.command.CommonFields.ENCODING;
+import static io.synap.protocol.command.CommonFields.ERROR;
+import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.ofValue;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.NULL;
+import static io.synap.protocol.command.JsonType.NUMBER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.arrayOf;
+import static io.synap.protocol.command.JsonType.mapOf;
+
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+
+/** The fields of the commands on keys. Immutable. */
+final class KvFields {
+    // Arguments.
+    static final Field KEY = string("key", "The key.");
+    static final Field TYPE = string("type", "With bytes the value is an array of numbers.");
+    static final Field WITH_VERSION = flag("version", "Return an object with the value and its version.");
+    static final Field RAW = flag("raw", "The body is the value itself, whatever its media type.");
+    static final Field VALUE_BASE64 = string("value_base64", "The value as base64, in place of value.");
+    static final Field TTL_MS = integer("ttl_ms", "The time to live in milliseconds.");
+    static final Field VALUE =
+            any("value", "The value. A string is stored as its text, other JSON as compact JSON text.");
+    static final Field TTL = integer("ttl", "The time to live in seconds.");
+    static final Field EXPIRE_AT = integer("expire_at", "The time of expiry, in seconds since 1970.");
+    static final Field EXPIRE_AT_MS = integer("expire_at_ms", "The time of expiry.");
+    static final Field AT = integer("at", "The time of expiry, in seconds since 1970.");
+    static final Field AT_MS = integer("at_ms", "The time of expiry.");
+    static final Field EXPIRY = map("expiry", ANY, "The expiry in the form of the published protocol.");
+    static final Field NX = flag("nx", "Only if the key is absent.");
+    static final Field XX = flag("xx", "Only if the key exists.");
+    static final Field KEEP_TTL = flag("keep_ttl", "Keep the time to live that the key has.");
+    static final Field KEEPTTL = flag("keepttl", "Keep the time to live that the key has.");
+    static final Field GET = flag("get", "Return the previous value.");
+    static final Field IF_VERSION = integer(
+                    "if_version", "Only if the key has this version; 0 means that it is absent.")
+            .atLeast(0);
+    static final Field PERSIST = flag("persist", "Remove the time to live.");
+    static final Field KEYS = array("keys", STRING, "The keys; at most limits.command_batch_max.");
+    static final Field START = integer("start", "The first byte; a negative number counts from the end.");
+    static final Field END = integer("end", "The last byte; a negative number counts from the end.");
+    static final Field OFFSET =
+            integer("offset", "The first byte to overwrite.").atLeast(0);
+    static final Field AMOUNT = integer("amount", "The size of the step, which can be negative; 1 by default.");
+    static final Field DELTA = integer("delta", "The same as amount.");
+    static final Field DECIMAL_AMOUNT = field("amount", anyOf(NUMBER, STRING), "What to add. As a string it is exact.");
+    static final Field RATE =
+            integer("rate", "How many are allowed in each period.").atLeast(1);
+    static final Field PERIOD_MS =
+            integer("period_ms", "The period; 1000 by default.").atLeast(1);
+    static final Field BURST = integer("burst", "How many are allowed at once; as rate by default.")
+            .atLeast(1);
+    static final Field QUANTITY = integer(
+                    "quantity", "How many this request counts; 1 by default. With 0 the limiter is only read.")
+            .atLeast(0);
+    static final Field DEL_IF_VERSION = integer("if_version", "Only if the key has this version.");
+    static final Field SOURCE = string("source", "Ignored, because the path names the key.");
+    static final Field DESTINATION = string("destination", "The key to write.");
+    static final Field RENAME_NX = NX.about("Only if the destination is absent.");
+    static final Field REPLACE = flag("replace", "Overwrite the destination if it exists.");
+    static final Field GT = flag("gt", "Only if the expiry becomes later.");
+    static final Field LT = flag("lt", "Only if the expiry becomes earlier.");
+    static final Field PATTERN = string("pattern", "Only keys that match this glob, such as user:*.");
+    static final Field CONFIRM =
+            string("confirm", "Confirms that all keys are deleted.").oneOf("all");
+
+    // Members of results.
+    static final Field KEY_BASE64 = string("key_base64", "The key, if it is not UTF-8.");
+    static final Field TEXT_VALUE = string("value", "The value, if it is UTF-8.");
+    static final Field VERSION = integer("version", "The version of the key, which is also its entity tag.");
+    static final Field OLD_VALUE = any("old_value", "The previous value, if get was asked for.");
+    static final Field LENGTH =
+            integer("length", "The length of the value in bytes, or the number of items of a collection.");
+    static final Field EXISTS = flag("exists", "Whether the key exists.");
+    static final Field SOURCE_KEY = field(
+            "source",
+            anyOf(STRING, mapOf(STRING)),
+            "The key that was read; an object with value_base64 if it is not UTF-8.");
+    static final Field VALUE_TYPE = TYPE.about("The type of the value, or none if the key is absent.");
+    static final Field RESULT = flag("result", "Whether the expiry has changed.");
+    static final Field APPLIED = flag("applied", "Whether the expiry has changed.");
+    static final Field REMAINING_SECONDS =
+            integer("ttl", "The remaining seconds.").orNull();
+    static final Field REMAINING_MS =
+            integer("ttl_ms", "The remaining milliseconds.").orNull();
+    static final Field EXPIRES_AT =
+            integer("expire_at", "The time of expiry, in seconds since 1970.").orNull();
+    static final Field EXPIRES_AT_MS =
+            integer("expire_at_ms", "The time of expiry.").orNull();
+    static final Field SCAN_KEYS = KEYS.about("The keys of this page.");
+    static final Field FLUSHED = integer("flushed", "The number of deleted keys.");
+
+    // Objects, and groups of fields.
+    static final FieldSchema NEW_VALUE = optional(VALUE, VALUE_BASE64);
+    static final FieldSchema DEADLINE = optional(TTL, TTL_MS, EXPIRE_AT, EXPIRE_AT_MS, AT, AT_MS);
+    static final FieldSchema SET_ARGUMENTS =
+            FieldSchema.of(NEW_VALUE, DEADLINE, optional(EXPIRY, NX, XX, KEEP_TTL, KEEPTTL, GET, IF_VERSION));
+    private static final FieldSchema KEY_PAIR = type("KeyPair", KEY, NEW_VALUE, optional(TTL, TTL_MS));
+    static final Field PAIRS = field(
+            "pairs",
+            anyOf(mapOf(ANY), arrayOf(KEY_PAIR), arrayOf(arrayOf(ANY))),
+            "The values by their keys, or a list of pairs.");
+    static final FieldSchema PAIR = FieldSchema.of(KEY, NEW_VALUE, DEADLINE);
+    private static final FieldSchema SHORT_VALUE = type(
+            "ShortValue",
+            optional(
+                    KEY.about("As in GET /api/v1/kv/{key}."),
+                    TEXT_VALUE.about("As in GET /api/v1/kv/{key}."),
+                    VALUE_BASE64.about("As in GET /api/v1/kv/{key}."),
+                    ENCODING,
+                    VERSION.about("As in GET /api/v1/kv/{key}."),
+                    TTL_MS.about("As in GET /api/v1/kv/{key}."),
+                    ERROR));
+    static final FieldSchema BARE_RESULT = ofValue(
+            anyOf(STRING, arrayOf(INTEGER), SHORT_VALUE, NULL),
+            "The value; with version=true an object. For an absent key, null or an object with error.");
+    static final FieldSchema ENCODED_VALUE = optional(TEXT_VALUE, VALUE_BASE64, ENCODING);
+    static final FieldSchema SET_RESULT = FieldSchema.of(
+            SUCCESS,
+            KEY,
+            flag("written", "False if a condition has prevented the write."),
+            VERSION,
+            optional(OLD_VALUE));
+    static final FieldSchema KEY_VALUE = type(
+            "KeyValue",
+            optional(KEY, KEY_BASE64),
+            flag("found", "Whether the key exists."),
+            ENCODED_VALUE,
+            optional(VERSION, TTL_MS));
+    static final FieldSchema INCREMENTED = FieldSchema.of(
+            integer("value", "The sum."),
+            optional(string("value_text", "The sum as text, if a double cannot hold it.")),
+            VERSION);
+    static final FieldSchema MOVED = FieldSchema.of(SUCCESS, SOURCE_KEY, DESTINATION);
+    static final FieldSchema REMAINING_TIME =
+            FieldSchema.of(REMAINING_SECONDS, REMAINING_MS, EXPIRES_AT, EXPIRES_AT_MS, EXISTS);
+    static final FieldSchema KEY_INFO =
+            type("KeyInfo", optional(KEY, KEY_BASE64, ENCODING), VERSION, LENGTH, optional(VALUE_TYPE, EXPIRE_AT_MS));
+    private static final FieldSchema KEY_OPERATIONS = type(
+            "KeyOperations",
+            integer("gets", "The number of such commands."),
+            integer("sets", "The number of such commands."),
+            integer("dels", "The number of such commands."),
+            integer("hits", "The reads that found their key."),
+            integer("misses", "The reads that did not find their key."));
+    static final FieldSchema KEY_STATS = type(
+            "KeyStats",
+            integer("total_keys", "The number of keys."),
+            integer("expiring_keys", "The number of keys with a time to live."),
+            integer("total_memory_bytes", "The memory of all keys and values."),
+            field("operations", KEY_OPERATIONS, "The commands since the start."),
+            number("hit_rate", "The share of hits among the reads, from 0 to 1."));
+
+    private KvFields() {}
+}

@@ -1,0 +1,289 @@
+package io.synap.server.data.kv;
+
+import static io.synap.protocol.command.CommandFlag.DENYOOM;
+import static io.synap.protocol.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommonFields.COUNT;
+import static io.synap.protocol.command.CommonFields.CREATED;
+import static io.synap.protocol.command.CommonFields.ENCODING;
+import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+import static io.synap.server.data.kv.KvFields.AMOUNT;
+import static io.synap.server.data.kv.KvFields.BARE_RESULT;
+import static io.synap.server.data.kv.KvFields.BURST;
+import static io.synap.server.data.kv.KvFields.DEADLINE;
+import static io.synap.server.data.kv.KvFields.DECIMAL_AMOUNT;
+import static io.synap.server.data.kv.KvFields.DELTA;
+import static io.synap.server.data.kv.KvFields.ENCODED_VALUE;
+import static io.synap.server.data.kv.KvFields.END;
+import static io.synap.server.data.kv.KvFields.EXPIRE_AT_MS;
+import static io.synap.server.data.kv.KvFields.GET;
+import static io.synap.server.data.kv.KvFields.IF_VERSION;
+import static io.synap.server.data.kv.KvFields.INCREMENTED;
+import static io.synap.server.data.kv.KvFields.KEEP_TTL;
+import static io.synap.server.data.kv.KvFields.KEY;
+import static io.synap.server.data.kv.KvFields.KEYS;
+import static io.synap.server.data.kv.KvFields.KEY_BASE64;
+import static io.synap.server.data.kv.KvFields.KEY_VALUE;
+import static io.synap.server.data.kv.KvFields.LENGTH;
+import static io.synap.server.data.kv.KvFields.NEW_VALUE;
+import static io.synap.server.data.kv.KvFields.NX;
+import static io.synap.server.data.kv.KvFields.OFFSET;
+import static io.synap.server.data.kv.KvFields.OLD_VALUE;
+import static io.synap.server.data.kv.KvFields.PAIRS;
+import static io.synap.server.data.kv.KvFields.PERIOD_MS;
+import static io.synap.server.data.kv.KvFields.PERSIST;
+import static io.synap.server.data.kv.KvFields.QUANTITY;
+import static io.synap.server.data.kv.KvFields.RATE;
+import static io.synap.server.data.kv.KvFields.RAW;
+import static io.synap.server.data.kv.KvFields.SET_ARGUMENTS;
+import static io.synap.server.data.kv.KvFields.SET_RESULT;
+import static io.synap.server.data.kv.KvFields.START;
+import static io.synap.server.data.kv.KvFields.TEXT_VALUE;
+import static io.synap.server.data.kv.KvFields.TTL;
+import static io.synap.server.data.kv.KvFields.TTL_MS;
+import static io.synap.server.data.kv.KvFields.TYPE;
+import static io.synap.server.data.kv.KvFields.VALUE_BASE64;
+import static io.synap.server.data.kv.KvFields.VERSION;
+import static io.synap.server.data.kv.KvFields.WITH_VERSION;
+import static io.synap.server.data.kv.KvFields.XX;
+
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RetrySafety;
+import io.synap.protocol.command.Route;
+import java.util.List;
+
+/** The commands on the values of keys. Immutable. */
+public final class KvValueDescriptors {
+    // These routes have handlers of their own.
+    static final Route GET_ROUTE = get("/api/v1/kv/{key}")
+            .withPreconditions()
+            .answersAs("application/json", "application/octet-stream")
+            .about("Read a value, with its version as entity tag.")
+            .query(optional(RAW))
+            .answers(optional(KEY, KEY_BASE64), ENCODED_VALUE, VERSION, optional(TTL_MS));
+
+    static final Route PUT_ROUTE = put("/api/v1/kv/{key}")
+            .body(Route.Body.RAW)
+            .withPreconditions()
+            .about("Set a value: the body as it is, or a JSON object.")
+            .query(optional(RAW, TTL, TTL_MS, EXPIRE_AT_MS, NX, XX, KEEP_TTL, GET))
+            .reads(NEW_VALUE, optional(TTL, TTL_MS, EXPIRE_AT_MS, NX, XX, KEEP_TTL, GET, IF_VERSION))
+            .answers(
+                    optional(KEY, KEY_BASE64),
+                    VERSION,
+                    CREATED,
+                    optional(
+                            OLD_VALUE,
+                            string("old_value_base64", "The previous value, if it is not UTF-8."),
+                            ENCODING));
+
+    static final Route GETSET_ROUTE = post("/api/v1/kv/{key}/getset")
+            .about("Set a value and return the old one.")
+            .answers(
+                    optional(
+                            string("value", "The previous value; null if the key was absent.")
+                                    .orNull(),
+                            VALUE_BASE64,
+                            ENCODING),
+                    VERSION);
+
+    static final Route GETDEL_ROUTE = post("/api/v1/kv/{key}/getdel")
+            .about("Delete a key and return its value.")
+            .answers(ENCODED_VALUE);
+
+    static final Route MGET_ROUTE = post("/api/v1/kv/mget")
+            .about("Read several keys.")
+            .answers(array("data", KEY_VALUE, "One item for each key, in the order of the request."));
+
+    static final Route MSET_ROUTE =
+            post("/api/v1/kv/mset").about("Set several keys in one step.").answers(SUCCESS, COUNT);
+
+    static final Route MSETNX_ROUTE =
+            post("/api/v1/kv/msetnx").about("Set several keys in one step if none of them exists.");
+
+    static final Route GETRANGE_ROUTE = get("/api/v1/kv/{key}/getrange")
+            .about("Return a part of a value. Both ends are included; a negative index counts from the end.")
+            .answers(ENCODED_VALUE);
+
+    public static final List<CommandSpec> ALL = List.of(
+            read("get", "Returns the value of a key.")
+                    .takes(optional(TYPE, WITH_VERSION))
+                    .redis("GET", 2, KeySpec.ONE, FAST)
+                    .answers(BARE_RESULT)
+                    .at(GET_ROUTE)
+                    .at(get("/kv/get/{key}")
+                            .compatible()
+                            .about("Return a value as a string, or as numbers with type=bytes.")),
+            write("set", "Sets a key, if its condition holds.")
+                    .takes(SET_ARGUMENTS)
+                    .answers(SET_RESULT)
+                    .redis("SET", -3, KeySpec.ONE, DENYOOM)
+                    .at(PUT_ROUTE)
+                    .at(post("/kv/set").compatible()),
+            write("setnx", "Sets a key that does not exist.")
+                    .takes(SET_ARGUMENTS)
+                    .answers(SET_RESULT)
+                    .redis("SETNX", 3, KeySpec.ONE, DENYOOM, FAST)
+                    .countedAs("set"),
+            write("setex", "Sets a key that expires after some seconds.")
+                    .takes(SET_ARGUMENTS)
+                    .answers(SET_RESULT)
+                    .redis("SETEX", 4, KeySpec.ONE, DENYOOM)
+                    .countedAs("set"),
+            write("psetex", "Sets a key that expires after some milliseconds.")
+                    .takes(SET_ARGUMENTS)
+                    .answers(SET_RESULT)
+                    .redis("PSETEX", 4, KeySpec.ONE, DENYOOM)
+                    .countedAs("set"),
+            write("getset", "Sets a key and returns its old value.")
+                    .takes(NEW_VALUE)
+                    .needs(Permission.READ, Permission.WRITE)
+                    .redis("GETSET", 3, KeySpec.ONE, DENYOOM, FAST)
+                    .answers(BARE_RESULT)
+                    .with(CommandTrait.RETURNS_DATA)
+                    .at(GETSET_ROUTE)
+                    .at(post("/kv/{key}/getset").compatible()),
+            write("getdel", "Returns a value and removes the key.")
+                    .needs(Permission.READ, Permission.WRITE)
+                    .redis("GETDEL", 2, KeySpec.ONE, FAST)
+                    .countedAs("getset")
+                    .with(CommandTrait.RETURNS_DATA)
+                    .at(GETDEL_ROUTE),
+            write("getex", "Returns a value and changes when the key expires.")
+                    .takes(DEADLINE, optional(PERSIST, TYPE, WITH_VERSION))
+                    .needs(Permission.READ, Permission.WRITE)
+                    .redis("GETEX", -2, KeySpec.ONE, FAST)
+                    .retried(RetrySafety.FREELY)
+                    .countedAs("getset")
+                    .with(CommandTrait.RETURNS_DATA),
+            CommandSpec.read(CommandFamily.KV, "kv.mget", "Returns the values of several keys.")
+                    .takes(KEYS)
+                    .answers(array("values", ANY, "The value of each key; null if it is absent."))
+                    .of(ResourceKind.KEY, KEYS)
+                    .redis("MGET", -2, KeySpec.ALL, FAST)
+                    .at(MGET_ROUTE),
+            CommandSpec.write(CommandFamily.KV, "kv.mset", "Sets several keys in one step.")
+                    .takes(PAIRS)
+                    .answers(SUCCESS)
+                    .of(ResourceKind.KEY, PAIRS)
+                    .retried(RetrySafety.IN_SESSION)
+                    .redis("MSET", -3, KeySpec.EVERY_SECOND, DENYOOM)
+                    .at(MSET_ROUTE),
+            CommandSpec.write(CommandFamily.KV, "kv.msetnx", "Sets several keys if none of them exists.")
+                    .takes(PAIRS)
+                    .answers(SUCCESS)
+                    .of(ResourceKind.KEY, PAIRS)
+                    .retried(RetrySafety.IN_SESSION)
+                    .redis("MSETNX", -3, KeySpec.EVERY_SECOND, DENYOOM)
+                    .countedAs("mset")
+                    .at(MSETNX_ROUTE)
+                    .at(post("/kv/msetnx").compatible()),
+            write("append", "Appends to a value.")
+                    .takes(NEW_VALUE)
+                    .answers(LENGTH, VERSION)
+                    .redis("APPEND", 3, KeySpec.ONE, DENYOOM, FAST)
+                    .at(post("/api/v1/kv/{key}/append"))
+                    .at(post("/kv/{key}/append").compatible()),
+            read("strlen", "Returns the length of a value.")
+                    .answers(LENGTH)
+                    .redis("STRLEN", 2, KeySpec.ONE, FAST)
+                    .at(get("/api/v1/kv/{key}/strlen")
+                            .about("Return the length of a value in bytes; 0 if the key is absent."))
+                    .at(get("/kv/{key}/strlen").compatible()),
+            read("getrange", "Returns a part of a value.")
+                    .takes(START, END)
+                    .redis("GETRANGE", 4, KeySpec.ONE)
+                    .answers(BARE_RESULT)
+                    .at(GETRANGE_ROUTE)
+                    .at(get("/kv/{key}/getrange").compatible()),
+            read("substr", "Returns a part of a value; the older name of GETRANGE.")
+                    .takes(START, END)
+                    .redis("SUBSTR", 4, KeySpec.ONE)
+                    .countedAs("getrange"),
+            write("setrange", "Overwrites a part of a value.")
+                    .takes(OFFSET, NEW_VALUE)
+                    .answers(LENGTH, VERSION)
+                    .redis("SETRANGE", 4, KeySpec.ONE, DENYOOM)
+                    .at(post("/api/v1/kv/{key}/setrange"))
+                    .at(post("/kv/{key}/setrange").compatible()),
+            write("incr", "Adds one to an integer.")
+                    .takes(optional(AMOUNT, DELTA))
+                    .answers(INCREMENTED)
+                    .needs(Permission.READ, Permission.WRITE)
+                    .redis("INCR", 2, KeySpec.ONE, DENYOOM, FAST),
+            write("decr", "Subtracts one from an integer.")
+                    .takes(optional(AMOUNT, DELTA))
+                    .answers(INCREMENTED)
+                    .needs(Permission.READ, Permission.WRITE)
+                    .redis("DECR", 2, KeySpec.ONE, DENYOOM, FAST)
+                    .countedAs("incr"),
+            write("incrby", "Adds to an integer.")
+                    .takes(AMOUNT)
+                    .answers(INCREMENTED)
+                    .needs(Permission.READ, Permission.WRITE)
+                    .redis("INCRBY", 3, KeySpec.ONE, DENYOOM, FAST)
+                    .countedAs("incr")
+                    .at(post("/api/v1/kv/{key}/incr")
+                            .about("Add to an integer.")
+                            .reads(optional(AMOUNT))),
+            write("decrby", "Subtracts from an integer.")
+                    .takes(AMOUNT)
+                    .answers(INCREMENTED)
+                    .needs(Permission.READ, Permission.WRITE)
+                    .redis("DECRBY", 3, KeySpec.ONE, DENYOOM, FAST)
+                    .countedAs("incr"),
+            write("incrbyfloat", "Adds to a decimal number.")
+                    .takes(DECIMAL_AMOUNT)
+                    .answers(TEXT_VALUE, VERSION)
+                    .needs(Permission.READ, Permission.WRITE)
+                    .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
+                    .countedAs("incrfloat")
+                    .at(post("/api/v1/kv/{key}/incrbyfloat")
+                            .about("Add to a decimal number; answered as text, exactly.")),
+            CommandSpec.write(CommandFamily.KV, "limit.take", "Takes from a rate limiter, if enough is left.")
+                    .of(ResourceKind.KEY, KEY)
+                    .takes(RATE, optional(PERIOD_MS, BURST, QUANTITY))
+                    .answers(
+                            flag("allowed", "Whether enough was left. If not, nothing was taken."),
+                            integer("limit", "How many are allowed at once."),
+                            integer("remaining", "How many are still allowed now."),
+                            integer(
+                                    "retry_after_ms",
+                                    "The time until this quantity is allowed; 0 if it was, -1 if it is more than"
+                                            + " limit."),
+                            integer("reset_after_ms", "The time until remaining is limit again."))
+                    .needs(Permission.READ, Permission.WRITE)
+                    .retried(RetrySafety.IN_SESSION)
+                    .redis("CL.THROTTLE", -5, KeySpec.ONE, DENYOOM, FAST)
+                    .at(post("/api/v1/limit/{key}/take")
+                            .about("Take from a rate limiter; the answer says whether enough was left.")));
+
+    private KvValueDescriptors() {}
+
+    private static CommandSpec read(String verb, String summary) {
+        return all(verb, summary).of(ResourceKind.KEY, KEY);
+    }
+
+    private static CommandSpec all(String verb, String summary) {
+        return CommandSpec.read(CommandFamily.KV, "kv." + verb, summary);
+    }
+
+    private static CommandSpec write(String verb, String summary) {
+        return CommandSpec.write(CommandFamily.KV, "kv." + verb, summary)
+                .of(ResourceKind.KEY, KEY)
+                .retried(RetrySafety.IN_SESSION);
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.server.data.kv;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.ValueJson;
+import io.synap.server.transport.http.ContentTypes;
+import io.synap.server.transport.http.EntityTags;
+import io.synap.server.transport.http.HeaderNames;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
+
+/**
+ * GET, PUT and DELETE of a value, as JSON or as bytes. The entity tag is the value's version. Confined to one event loop.
+ */
+final class KvValueHttpHandlers {
+    private final KvServiceAdapter store;
+    private final KvReplyWriter replies;
+
+    KvValueHttpHandlers(KvServiceAdapter store, KvReplyWriter replies) {
+        this.store = store;
+        this.replies = replies;
+    }
+
+    void register(HttpRoutes routes) {
+        routes.add(KvValueDescriptors.GET_ROUTE, this::get)
+                .add(KvValueDescriptors.PUT_ROUTE, this::put)
+                .add(KeyDescriptors.DELETE_ROUTE, this::delete);
+    }
+
+    private void get(HttpServerExchange exchange) {
+        readKey(exchange);
+        boolean raw = wantsBytes(exchange);
+        if (!store.readString(entry -> write(exchange, entry, raw))) {
+            throw new SynapException(ErrorCode.KEY_NOT_FOUND);
+        }
+    }
+
+    private void readKey(HttpServerExchange exchange) {
+        exchange.path(0, store.key);
+        store.checkKey(exchange.allowed());
+    }
+
+    private static boolean wantsBytes(HttpServerExchange exchange) {
+        if (exchange.query().flag(KvFields.RAW)) {
+            return true;
+        }
+        String accept = exchange.header(HeaderNames.ACCEPT);
+        return accept != null && accept.length() > 3 && ContentTypes.prefersBytes(accept);
+    }
+
+    private void write(HttpServerExchange exchange, long entry, boolean raw) {
+        long version = KeyValueEntry.version(entry);
+        String form = raw ? EntityTags.RAW : "";
+        exchange.version(version, form);
+        String wanted = exchange.header(HeaderNames.IF_MATCH);
+        if (wanted != null && !EntityTags.allows(wanted, version)) {
+            throw new SynapException(ErrorCode.VERSION_MISMATCH);
+        }
+        String known = exchange.header(HeaderNames.IF_NONE_MATCH);
+        if (known != null && EntityTags.names(known, version, form)) {
+            exchange.status(304);
+            return;
+        }
+        if (raw) {
+            exchange.contentType(HeaderNames.BYTES);
+            if (KeyValueEntry.isLarge(entry)) {
+                exchange.stream(replies.retain(entry, LargeValueBody.Form.BYTES, LargeValueBody.BARE));
+            } else {
+                exchange.out().verbatim(KeyValueEntry.value(entry), KeyValueEntry.valueLength(entry));
+            }
+        } else if (KeyValueEntry.isLarge(entry)) {
+            exchange.stream(replies.retainDescribed(entry));
+        } else {
+            replies.described(exchange.out(), entry);
+        }
+    }
+
+    private void put(HttpServerExchange exchange) {
+        readKey(exchange);
+        KvSetOptions options;
+        if (exchange.bodyIsJson() && !exchange.query().flag(KvFields.RAW)) {
+            if (KvSetOptions.isPresentIn(exchange.query())) {
+                throw JsonObjectReader.invalid("options belong in the JSON body, or in the query if the body is bytes");
+            }
+            JsonObjectReader fields = exchange.fields();
+            ValueJson.read(fields, store.value);
+            options = KvSetOptions.of(fields, store.now());
+        } else {
+            store.value.set(exchange.body());
+            options = KvSetOptions.of(exchange.query(), store.now());
+        }
+        OperationOutcome outcome =
+                store.setAndNote(conditional(exchange, options).checked());
+        if (!outcome.applied()) {
+            throw new SynapException(ErrorCode.CONDITION_FAILED);
+        }
+        boolean created = !store.wasPresent();
+        exchange.status(created ? 201 : 200).version(outcome.version());
+        ResultEncoder out = exchange.out().beginObject();
+        ValueJson.key(out, store.key);
+        out.name("version").number(outcome.version()).name("created").flag(created);
+        NativeByteString old = store.old();
+        if (options.returnsOld() && old != null) {
+            ValueJson.field(out, "old_value", old.address(), old.length());
+        }
+        out.endObject();
+    }
+
+    private KvSetOptions conditional(HttpServerExchange exchange, KvSetOptions options) {
+        KvSetOptions result = options;
+        String match = exchange.header(HeaderNames.IF_MATCH);
+        if (match != null) {
+            result = EntityTags.isAny(match)
+                    ? result.with(OperationFlags.IF_PRESENT)
+                    : result.ifVersion(EntityTags.expected(match, replies::version));
+        }
+        return mustBeAbsent(exchange) ? result.with(OperationFlags.IF_ABSENT) : result;
+    }
+
+    /**
+     * Whether If-None-Match requires that the key is absent.
+     *
+     * @throws SynapException CONDITION_FAILED if it names the present version; a key never returns to an earlier version,
+     *     so the write can follow later
+     */
+    private boolean mustBeAbsent(HttpServerExchange exchange) {
+        String noneMatch = exchange.header(HeaderNames.IF_NONE_MATCH);
+        if (noneMatch == null || EntityTags.isAny(noneMatch)) {
+            return noneMatch != null;
+        }
+        long present = replies.version();
+        if (present != 0 && EntityTags.names(noneMatch, present)) {
+            throw new SynapException(ErrorCode.CONDITION_FAILED);
+        }
+        return false;
+    }
+
+    private void delete(HttpServerExchange exchange) {
+        readKey(exchange);
+        if (mustBeAbsent(exchange) && replies.exists()) {
+            throw new SynapException(ErrorCode.CONDITION_FAILED);
+        }
+        String match = exchange.header(HeaderNames.IF_MATCH);
+        long version = match == null || EntityTags.isAny(match) ? -1 : EntityTags.expected(match, replies::version);
+        if (!store.delete(version, false)) {
+            throw new SynapException(ErrorCode.KEY_NOT_FOUND);
+        }
+        exchange.status(204);
+    }
+}

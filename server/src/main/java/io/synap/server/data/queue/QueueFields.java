@@ -1,0 +1,286 @@
+package io.synap.server.data.queue;
+
+import static io.synap.protocol.command.CommonFields.CREATED;
+import static io.synap.protocol.command.CommonFields.ENCODING;
+import static io.synap.protocol.command.CommonFields.ERROR;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.arrayOf;
+import static io.synap.server.core.command.DeliveryFields.CONSUMER;
+import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS;
+import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS_MAX;
+import static io.synap.server.core.command.DeliveryFields.DEATH_REASON;
+import static io.synap.server.core.command.DeliveryFields.DELAYED;
+import static io.synap.server.core.command.DeliveryFields.DELIVERY_COUNT;
+import static io.synap.server.core.command.DeliveryFields.INTERNAL;
+import static io.synap.server.core.command.DeliveryFields.NO_ACK;
+import static io.synap.server.core.command.DeliveryFields.PURGED;
+import static io.synap.server.core.command.DeliveryFields.RECEIPT;
+import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
+import static io.synap.server.core.command.DeliveryFields.REDELIVERED;
+import static io.synap.server.core.command.DeliveryFields.REDRIVEN;
+import static io.synap.server.core.command.DeliveryFields.REDRIVE_STATE;
+
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.operation.QueueSetting;
+
+/** The fields of the commands on queues. Immutable. */
+final class QueueFields {
+    // Arguments.
+    static final Field QUEUE = string("queue", "The name of the queue.");
+    static final Field PAYLOAD = any(
+            "payload",
+            "A string is stored as its text, an array of integers from 0 to 255 as those bytes, other JSON as its"
+                    + " text.");
+    static final Field PAYLOAD_BASE64 = string("payload_base64", "The payload as base64, in place of payload.");
+    static final Field HEADERS = map("headers", STRING, "Texts that the server stores with the message.");
+    static final Field MAX_RETRIES = integer("max_retries", "One less than max_deliveries.");
+    static final Field PRIORITY = integer("priority", "Messages with a higher priority are delivered first.")
+            .range(0, 9);
+    static final Field DELAY_MS =
+            integer("delay_ms", "The time until it can be received.").range(0, QueueSetting.MILLIS_MAX);
+    static final Field TTL_MS = integer("ttl_ms", "The time after which the message becomes a dead letter.")
+            .range(1, QueueSetting.MILLIS_MAX);
+    static final Field MAX_DELIVERIES = setting(
+            QueueSetting.MAX_DELIVERIES,
+            "max_deliveries",
+            "The failed deliveries after which it becomes a dead letter.");
+    static final Field DEDUP_ID = string("dedup_id", "A second message with this id is not published.")
+            .range(1, 256);
+    static final Field ORDERING_KEY = string(
+                    "ordering_key", "Of the messages with the same key, only the oldest can be received.")
+            .range(1, 256);
+    static final Field MESSAGE_ID = string("message_id", "The id of the message: 1, 2, 3, … in each queue.");
+    static final Field MAX =
+            integer("max", "The most messages to receive; 1 by default.").atLeast(1);
+    static final Field TYPE =
+            string("type", "The form of payloads in the response.").oneOf("text", "bytes", "base64");
+    static final Field LEASE_MS = setting(
+            QueueSetting.LEASE_MILLIS, "lease_ms", "How long the consumer has until the delivery counts as failed.");
+    static final Field ACK_DEADLINE_SECS = integer("ack_deadline_secs", "The lease in seconds, in place of lease_ms.");
+    static final Field CONSUMER_ID = CONSUMER.named("consumer_id");
+    static final Field ID = string("id", "The id of the message. To settle a delivery, its receipt is safer.");
+    static final Field DELAY_SECS = integer("delay_secs", "The delay in seconds, in place of delay_ms.");
+    static final Field REQUEUE = flag("requeue", "With false the message becomes a dead letter.");
+    static final Field MAX_DEPTH = setting(QueueSetting.MAX_DEPTH, "max_depth", "The most messages; 0 for no limit.");
+    static final Field MAX_BYTES = setting(QueueSetting.MAX_BYTES, "max_bytes", "The most bytes; 0 for no limit.");
+    static final Field OVERFLOW = string(
+                    "overflow", "Whether a full queue refuses new messages, or makes the oldest dead letters.")
+            .oneOf("reject", "drop_oldest");
+    static final Field DEFAULT_PRIORITY =
+            setting(QueueSetting.DEFAULT_PRIORITY, "default_priority", "The priority of a message that has none.");
+    static final Field PREFETCH = setting(
+            QueueSetting.PREFETCH, "prefetch", "The most unacknowledged messages of a consumer; 0 for no limit.");
+    static final Field MESSAGE_TTL_MS =
+            setting(QueueSetting.MESSAGE_TTL_MILLIS, "message_ttl_ms", "The time to live of messages; 0 for no limit.");
+    static final Field DEDUP_WINDOW_MS =
+            setting(QueueSetting.DEDUP_WINDOW_MILLIS, "dedup_window_ms", "How long a dedup_id is remembered.");
+    static final Field BACKOFF_MIN_MS =
+            setting(QueueSetting.BACKOFF_MIN_MILLIS, "backoff_min_ms", "The first backoff; 0 for none.");
+    static final Field BACKOFF_MAX_MS =
+            setting(QueueSetting.BACKOFF_MAX_MILLIS, "backoff_max_ms", "The longest backoff.");
+    static final Field FAIRNESS_EVERY = setting(
+            QueueSetting.FAIRNESS_EVERY,
+            "fairness_every",
+            "Every Nth delivery takes a message of the lowest priority; 0 for never.");
+    static final Field DEAD_LETTER_RETENTION_MS = setting(
+            QueueSetting.DEAD_LETTER_RETENTION_MILLIS,
+            "dead_letter_retention_ms",
+            "How long a dead letter is kept; 0 for no limit.");
+    static final Field PAUSED = flag("paused", "Whether deliveries are stopped.");
+    static final Field DEFAULT_MAX_RETRIES = MAX_RETRIES.named("default_max_retries");
+    static final Field PREFETCH_LIMIT = PREFETCH.named("prefetch_limit");
+    static final Field CONFIG = map("config", ANY, "The settings, in an object of their own.");
+    static final Field NX = flag("nx", "Fail if the queue exists.");
+    static final Field NAME = QUEUE.named("name");
+    static final Field PREVIEW = flag("preview", "Add the start of each payload.");
+    static final Field SCOPE =
+            string("scope", "Which messages to remove; ready by default.").oneOf("ready", "all", "dead");
+    static final Field IDS = array("ids", STRING, "The ids of the dead letters, in place of a filter.");
+    static final Field SUBSCRIPTION_PREFETCH = integer(
+                    "prefetch", "The most unacknowledged messages of the subscription.")
+            .range(1, 10_000);
+    static final Field BATCH =
+            integer("batch", "The most messages in one event; 1 by default.").range(1, 10_000);
+
+    // Members of results.
+    private static final Field STORED_PAYLOAD =
+            field("payload", anyOf(STRING, arrayOf(INTEGER)), "The payload as text, or with type=bytes as numbers.");
+    static final Field RETRY_COUNT = integer("retry_count", "One less than delivery_count.");
+    static final Field LEASE_DEADLINE_MS = integer("lease_deadline_ms", "The end of the lease.");
+    static final Field PUBLISHED_MS = integer("published_ms", "The time of its publication.");
+    private static final Field EXPIRES_AT_MS = integer("expires_at_ms", "The end of its time to live.");
+    private static final Field HEADERS_BASE64 =
+            array("headers_base64", ANY, "The headers that are not UTF-8, each with its name and its value.");
+    static final Field DEPTH = integer("depth", "The number of messages, without dead letters.");
+    private static final Field CONSUMERS = integer("consumers", "The number of consumers.");
+    private static final Field READY = integer("ready", "How many can be received now.");
+    private static final Field IN_FLIGHT = integer("in_flight", "How many are leased.");
+    private static final Field OLDEST_READY_AGE_MS = integer(
+                    "oldest_ready_age_ms", "The age of the oldest message that can be received.")
+            .orNull();
+    private static final Field PUBLISHED = counter("published");
+    private static final Field ACKED = counter("acked");
+
+    // Objects, and groups of fields.
+    static final FieldSchema NEW_MESSAGE = type(
+            "NewMessage",
+            optional(
+                    PAYLOAD,
+                    PAYLOAD_BASE64,
+                    HEADERS,
+                    MAX_RETRIES,
+                    PRIORITY,
+                    DELAY_MS,
+                    TTL_MS,
+                    MAX_DELIVERIES,
+                    DEDUP_ID,
+                    ORDERING_KEY));
+    static final Field MESSAGES = array(
+            "messages", NEW_MESSAGE, "Several messages, each with its own options. The other fields are then ignored.");
+    static final FieldSchema LEASE = optional(LEASE_MS, ACK_DEADLINE_SECS);
+    static final FieldSchema DELIVERIES = optional(RECEIPT, RECEIPTS, IDS.about("The same as receipts."));
+    static final FieldSchema QUEUE_SETTINGS = type(
+            "QueueSettings",
+            MAX_DEPTH,
+            MAX_BYTES,
+            OVERFLOW,
+            LEASE_MS,
+            MAX_DELIVERIES,
+            DEFAULT_PRIORITY,
+            PREFETCH,
+            MESSAGE_TTL_MS,
+            DEDUP_WINDOW_MS,
+            BACKOFF_MIN_MS,
+            BACKOFF_MAX_MS,
+            FAIRNESS_EVERY,
+            DEAD_LETTERS_MAX,
+            DEAD_LETTER_RETENTION_MS,
+            PAUSED);
+    static final FieldSchema COMPATIBLE_SETTINGS = optional(ACK_DEADLINE_SECS, DEFAULT_MAX_RETRIES, PREFETCH_LIMIT);
+    static final FieldSchema SUBSCRIPTION_QUERY = FieldSchema.of(
+            optional(CONSUMER, CONSUMER_ID, SUBSCRIPTION_PREFETCH, BATCH), LEASE, optional(NO_ACK, TYPE));
+    static final FieldSchema COMPATIBLE_SUBSCRIPTION_QUERY =
+            FieldSchema.of(optional(SUBSCRIPTION_PREFETCH, BATCH), LEASE, optional(TYPE));
+    static final FieldSchema PUBLISHED_MESSAGE = type(
+            "PublishedMessage",
+            MESSAGE_ID,
+            flag("duplicate", "Whether the dedup_id was known. Then message_id is that of the first message."));
+    static final Field PUBLISHED_MESSAGES = array("messages", PUBLISHED_MESSAGE, "One item for each message.");
+    static final FieldSchema RECEIVED_MESSAGE = type(
+            "ReceivedMessage",
+            MESSAGE_ID,
+            RECEIPT,
+            optional(STORED_PAYLOAD, PAYLOAD_BASE64, ENCODING),
+            PRIORITY,
+            DELIVERY_COUNT,
+            REDELIVERED,
+            RETRY_COUNT,
+            MAX_DELIVERIES,
+            MAX_RETRIES,
+            PUBLISHED_MS,
+            LEASE_DEADLINE_MS,
+            optional(EXPIRES_AT_MS, DEDUP_ID, ORDERING_KEY),
+            HEADERS,
+            optional(HEADERS_BASE64));
+    private static final FieldSchema MESSAGE_HISTORY = type(
+            "MessageHistory",
+            string("event", "What has happened, such as rejected."),
+            integer("at_ms", "When it happened."),
+            integer("delivery", "The number of the delivery."));
+    static final FieldSchema STORED_MESSAGE = type(
+            "StoredMessage",
+            MESSAGE_ID,
+            optional(
+                    string("state", "A waiting message is behind another one with its ordering key.")
+                            .oneOf("ready", "delayed", "waiting", "leased", "dead"),
+                    DEATH_REASON,
+                    ERROR,
+                    STORED_PAYLOAD,
+                    HEADERS,
+                    array("history", MESSAGE_HISTORY, "How its last deliveries ended."),
+                    PRIORITY,
+                    integer("payload_length", "The length of the payload in bytes."),
+                    DELIVERY_COUNT,
+                    integer("deliveries_total", "All deliveries, also those before a redrive."),
+                    PUBLISHED_MS,
+                    EXPIRES_AT_MS,
+                    ORDERING_KEY,
+                    integer("deaths", "How often it has become a dead letter."),
+                    integer("first_died_ms", "When it became a dead letter for the first time."),
+                    integer("last_died_ms", "When it became a dead letter for the last time."),
+                    PAYLOAD_BASE64,
+                    ENCODING,
+                    HEADERS_BASE64));
+    static final Field SETTINGS = field("settings", QUEUE_SETTINGS, "The settings of the queue.");
+    static final FieldSchema CONFIGURED_QUEUE = FieldSchema.of(NAME, CREATED, SETTINGS);
+    private static final FieldSchema LISTED_MESSAGE = type(
+            "ListedMessage",
+            STORED_MESSAGE,
+            optional(
+                    string("preview", "The first 200 bytes of the payload."),
+                    string("preview_base64", "The same as base64, if they are not UTF-8.")));
+    static final Field DATA = array("data", LISTED_MESSAGE, "The messages, without payload and history.");
+    static final FieldSchema QUEUE_STATS = type(
+            "QueueStats",
+            DEPTH,
+            CONSUMERS,
+            READY,
+            DELAYED,
+            integer("waiting", "How many are behind another message with their ordering key."),
+            IN_FLIGHT,
+            DEAD_LETTERS,
+            integer("bytes", "The size of the messages."),
+            OLDEST_READY_AGE_MS,
+            array("ready_by_priority", INTEGER, "The number of ready messages for each priority from 0 to 9."),
+            PUBLISHED,
+            counter("deduplicated"),
+            counter("consumed"),
+            ACKED,
+            counter("nacked"),
+            counter("rejected"),
+            counter("leases_expired"),
+            counter("expired"),
+            counter("dead_lettered"),
+            REDRIVEN,
+            counter("dead_letters_dropped"),
+            counter("removed"),
+            PURGED,
+            field("redrive", REDRIVE_STATE, "The progress of redrives."));
+    static final FieldSchema QUEUE_SUMMARY = type(
+            "QueueSummary",
+            NAME,
+            DEPTH,
+            CONSUMERS,
+            READY,
+            DELAYED,
+            IN_FLIGHT,
+            DEAD_LETTERS,
+            OLDEST_READY_AGE_MS,
+            PUBLISHED,
+            ACKED,
+            PAUSED,
+            optional(INTERNAL));
+
+    private QueueFields() {}
+
+    private static Field setting(QueueSetting setting, String name, String description) {
+        return integer(name, description).range(setting.min(), setting.max());
+    }
+
+    private static Field counter(String name) {
+        return integer(name, "How often this has happened since the queue was created.");
+    }
+}

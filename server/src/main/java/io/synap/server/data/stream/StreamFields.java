@@ -1,0 +1,159 @@
+package io.synap.server.data.stream;
+
+import static io.synap.protocol.command.CommonFields.CREATED_AT;
+import static io.synap.protocol.command.CommonFields.ENCODING;
+import static io.synap.protocol.command.CommonFields.PAGE_LIMIT;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.server.core.command.DeliveryFields.INTERNAL;
+
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+
+/** The fields of the commands on rooms and their events. Immutable. */
+public final class StreamFields {
+    // Arguments.
+    public static final Field ROOM = string("room", "The name of the room.");
+    public static final Field EVENT = string("event", "The type of the event.");
+    public static final Field DATA =
+            any("data", "The payload: any JSON. The short routes return its text as an array of bytes.");
+    public static final Field DATA_BASE64 = string("data_base64", "The payload as base64, in place of data.");
+    public static final Field KEY = string("key", "The key for compaction and for the choice of a partition.");
+    public static final Field HEADERS = map("headers", ANY, "Values that the server stores with the event.");
+    public static final Field STREAM_ID =
+            string("stream_id", "The id of the event in the Redis protocol: milliseconds and a number.");
+    public static final Field FIELDS = map("fields", ANY, "Further fields by their names.");
+    public static final Field ID = string("id", "The id of the event, room:epoch:offset. It is unique in the server.");
+    public static final Field OFFSET = integer("offset", "The position of the event in its room.");
+    public static final Field APPROXIMATE = flag("approximate", "Remove only whole blocks, which is faster.");
+    public static final Field TRIM_LIMIT = integer("limit", "The most events to remove.");
+    public static final Field FROM_OFFSET =
+            integer("from_offset", "The offset of the first event.").atLeast(0);
+    public static final Field SUBSCRIBER = string("subscriber", "The name of the reader.");
+    public static final Field FROM = string(
+            "from",
+            "Where to start: first, last, next, an offset, a stream id, or a time such as 2026-01-31T12:00:00Z.");
+    public static final Field REVERSE = flag("reverse", "Read from newer to older events.");
+    public static final Field CORRELATION_ID = string("correlation_id", "Only events with this correlation id.");
+    public static final Field EVENT_CURSOR = string("cursor", "Continue after this cursor.");
+    public static final Field RETENTION_COUNT =
+            integer("count", "The most events; null or 0 for no limit.").orNull();
+    public static final Field BYTES =
+            integer("bytes", "The most bytes; null or 0 for no limit.").orNull();
+    public static final Field AGE_MS =
+            integer("age_ms", "The greatest age; null or 0 for no limit.").orNull();
+    public static final Field COMPACTION = string(
+                    "compaction", "With key, an event replaces the previous event with its key.")
+            .oneOf("none", "key");
+    public static final Field EPOCH = integer("epoch", "Distinguishes the room from earlier rooms with its name.");
+    public static final Field GENERATION =
+            integer("generation", "It grows with each change of the members or of their partitions.");
+    public static final Field PARTITION_ID = integer("partition_id", "The number of the partition, from 0.");
+    public static final Field EVENT_TYPE = string("event_type", "The type of the event.");
+    public static final Field TIME = string("time", "For server-sent events: start at this time.");
+    public static final Field CREATE = flag("create", "For server-sent events: create the room if it does not exist.");
+
+    // Members of results.
+    public static final Field NEXT_OFFSET = integer("next_offset", "The offset that follows.");
+    static final Field LAST_STREAM_ID = string("last_stream_id", "The stream id of the last event.");
+    static final Field NAME = string("name", "The name.");
+    public static final Field MESSAGE_COUNT = integer("message_count", "The number of events.");
+    public static final Field MIN_OFFSET = integer("min_offset", "The offset of the oldest event.");
+    public static final Field MAX_OFFSET = integer("max_offset", "The offset of the newest event.");
+    public static final Field DELETED = string("deleted", "The name of what was deleted.");
+
+    // Objects, and groups of fields.
+    private static final FieldSchema EVENT_METADATA = type(
+            "EventMetadata",
+            optional(
+                    CORRELATION_ID.about("Connects the events of one transaction."),
+                    string("causation_id", "The id of the event that has caused this one."),
+                    string("request_id", "Metadata that the server stores with the event."),
+                    string("user_id", "Metadata that the server stores with the event."),
+                    string("source", "Metadata that the server stores with the event."),
+                    any("version", "The version of the event's format."),
+                    string("aggregate_id", "Metadata that the server stores with the event."),
+                    string("aggregate_type", "Metadata that the server stores with the event.")));
+    public static final Field METADATA = field(
+            "metadata",
+            EVENT_METADATA,
+            "Where the event comes from. In a request these fields can also stand beside data.");
+    public static final FieldSchema NEW_EVENT = type(
+            "NewEvent",
+            optional(EVENT, DATA, DATA_BASE64, KEY, HEADERS, METADATA, STREAM_ID),
+            EVENT_METADATA,
+            optional(FIELDS));
+    public static final Field EVENTS = array("events", NEW_EVENT, "Several events, in place of the other fields.");
+    private static final FieldSchema RETENTION_LIMITS = type("Retention", optional(RETENTION_COUNT, BYTES, AGE_MS));
+    public static final Field RETENTION = field("retention", RETENTION_LIMITS, "Which events are kept.");
+    public static final FieldSchema NEW_TOPIC_EVENT =
+            type("NewTopicEvent", NEW_EVENT, optional(EVENT_TYPE, PARTITION_ID));
+    public static final FieldSchema ROOM_QUERY = optional(
+            FROM,
+            TIME,
+            EVENT_CURSOR,
+            EPOCH,
+            OFFSET.about("For server-sent events: the offset of the last event received, together with epoch."),
+            CREATE,
+            flag("presence", "For server-sent events: also send joins and leaves."),
+            string("member", "For server-sent events: join the room with this name."));
+    static final FieldSchema APPENDED_EVENT = type("AppendedEvent", ID, STREAM_ID, OFFSET);
+    static final Field APPENDED_EVENTS = array("events", APPENDED_EVENT, "One item for each event.");
+    private static final FieldSchema EVENT_FIELD = type(
+            "EventField",
+            optional(
+                    NAME.about("The name of the field."),
+                    string("name_base64", "The field as base64, if it is not UTF-8."),
+                    any("value", "Its value."),
+                    string("value_base64", "The field as base64, if it is not UTF-8."),
+                    ENCODING));
+    public static final FieldSchema STORED_EVENT = type(
+            "Event",
+            APPENDED_EVENT,
+            ROOM,
+            string("event", "The type of the event.").orNull(),
+            optional(DATA, KEY, HEADERS),
+            integer("timestamp", "The time at which it was appended."),
+            METADATA,
+            optional(array("fields", EVENT_FIELD, "Further fields, such as those of XADD."), DATA_BASE64));
+    private static final FieldSchema FOUND_EVENT = type(
+            "FoundEvent",
+            STORED_EVENT,
+            optional(integer("depth", "For a descendant: 1 if the event has caused it directly, and so on.")));
+    static final Field FOUND_EVENTS = array("data", FOUND_EVENT, "The events.");
+    private static final FieldSchema EVENT_PAGE = type(
+            "EventPage",
+            PAGE_LIMIT,
+            optional(
+                    integer("next_offset", "Where the next page starts; null at the end of a reverse listing.")
+                            .orNull(),
+                    flag("more", "Whether further events follow."),
+                    string("cursor", "The cursor for the next page of a search; null on the last one.")
+                            .orNull()));
+    static final Field EVENT_PAGE_METADATA = field("metadata", EVENT_PAGE, "The position of this page.");
+    static final FieldSchema ROOM_INFO = type(
+            "Room",
+            ROOM,
+            EPOCH,
+            integer("length", "The number of events."),
+            integer("first_offset", "The offset of the oldest event."),
+            NEXT_OFFSET,
+            LAST_STREAM_ID,
+            integer("bytes", "The size of the events."),
+            integer("entries_added", "The number of events that were ever appended."),
+            CREATED_AT,
+            integer("oldest_event_at", "The time of the oldest event.").orNull(),
+            RETENTION,
+            COMPACTION,
+            optional(INTERNAL));
+
+    private StreamFields() {}
+}

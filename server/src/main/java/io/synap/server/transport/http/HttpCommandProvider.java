@@ -1,0 +1,34 @@
+package io.synap.server.transport.http;
+
+import io.synap.server.core.admin.HttpConnectionRegistry;
+import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.lifecycle.extension.AccessRecordWriter;
+import org.jspecify.annotations.Nullable;
+
+/** What the HTTP server needs to execute commands. Thread-safe. */
+public interface HttpCommandProvider {
+    DataNode node();
+
+    AccessControl control();
+
+    CommandLimits limits();
+
+    HttpConnectionRegistry clients();
+
+    ServerAdmin admin();
+
+    /** Registers the handlers of all commands on an event loop, and returns their routes. */
+    HttpRoutes routes(CommandExecutor loop, CommandMetricsRecorder metrics);
+
+    /** Takes the access records of one event loop; null if requests are not recorded. */
+    @Nullable
+    AccessRecordWriter accessRecords();
+
+    /** Removes the members of rooms whose grace period has ended. */
+    void sweepPresence();
+}
