@@ -34,13 +34,13 @@ public final class Substitutes {
 
     private Substitutes() {}
 
-    @Of("io.synap.analysis.parse.TimestampParser")
+    @Of("io.synap.logs.parse.TimestampParser")
     static int offsetOf(ZoneId ignored, long localSeconds) {
         return zone.offsetSeconds((double) localSeconds);
     }
 
     /** JavaScript has no fast numbers of 64 bits, so the caller looks at each byte. */
-    @Of("io.synap.analysis.parse.SwarByteSearch")
+    @Of("io.synap.logs.parse.SwarByteSearch")
     static int skipWithout(byte[] bytes, int from, int to, int wanted) {
         return from;
     }
@@ -51,7 +51,7 @@ public final class Substitutes {
         return ISO_8859_1;
     }
 
-    @Of("io.synap.analysis.parse.LogLineReader")
+    @Of("io.synap.logs.parse.LogLineReader")
     static String string(byte[] bytes, int from, int length, Charset charset) {
         JSObject decoder = DECODERS.computeIfAbsent(charset, each -> decoder(each.name()));
         String text = decode(decoder, Int8Array.fromJavaArray(bytes), from, length);

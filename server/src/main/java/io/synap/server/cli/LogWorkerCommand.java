@@ -1,9 +1,9 @@
 package io.synap.server.cli;
 
-import io.synap.analysis.store.LogAnalysisCounters;
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.StorageBudget;
-import io.synap.analysis.worker.LogMiningWorker;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.MetadataStore;
+import io.synap.extension.storage.StorageBudget;
+import io.synap.logs.mining.worker.LogMiningWorker;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ClientCommand;

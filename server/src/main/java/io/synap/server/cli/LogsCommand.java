@@ -1,7 +1,7 @@
 package io.synap.server.cli;
 
-import io.synap.analysis.file.FilePatternMiner;
-import io.synap.analysis.parse.LogLineReader;
+import io.synap.logs.mining.file.FilePatternMiner;
+import io.synap.logs.parse.LogLineReader;
 import io.synap.cli.command.CliErrorReporter;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.AiSettings;
+import io.synap.extension.settings.AiSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

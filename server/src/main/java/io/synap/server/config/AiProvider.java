@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
-import io.synap.analysis.source.AllowedHosts;
-import io.synap.analysis.store.AiSettings;
+import io.synap.extension.http.AllowedHosts;
+import io.synap.extension.settings.AiSettings;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;

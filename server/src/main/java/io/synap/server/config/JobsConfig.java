@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.JobSettings;
+import io.synap.jobs.JobSettings;
 import java.util.List;
 
 /** The section {@code jobs}. */

@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.ApiMonitorSettings;
+import io.synap.monitoring.ApiMonitorSettings;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.analysis.source.AllowedHosts;
+import io.synap.extension.http.AllowedHosts;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.Namespace;
 import io.synap.server.core.security.NamespaceResolver;

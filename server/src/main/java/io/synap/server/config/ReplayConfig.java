@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.ReplaySettings;
+import io.synap.monitoring.replay.ReplaySettings;
 import java.time.Duration;
 import java.util.List;
 

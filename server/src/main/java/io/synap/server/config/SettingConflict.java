@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.analysis.logql.BoundedRegexCompiler;
+import io.synap.extension.text.BoundedRegexCompiler;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.text.ByteSize;
 import java.util.ArrayList;

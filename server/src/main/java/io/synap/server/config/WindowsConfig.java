@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.RollupSettings;
+import io.synap.monitoring.window.RollupSettings;
 import java.time.Duration;
 
 /** The section {@code monitor.windows}. */

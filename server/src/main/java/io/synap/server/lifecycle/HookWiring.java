@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import io.synap.analysis.notification.WebhookSignature;
+import io.synap.extension.http.WebhookSignature;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.FilePaths;
 import io.synap.server.config.RealtimeConfig;

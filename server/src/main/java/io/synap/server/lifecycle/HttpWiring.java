@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import io.synap.analysis.store.LogAnalysisSettings;
+import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.NameFormatter;
@@ -41,7 +41,7 @@ import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.lifecycle.family.CommandServices;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.http.HttpLimits;
@@ -120,7 +120,7 @@ final class HttpWiring implements ServerAdmin {
             AccountAuthenticator accounts,
             RoomSubscriptionContext rooms,
             CompletionPublisher completions,
-            LogAnalysisService logs,
+            ExtensionHost logs,
             PerformanceMonitor performance) {
         return new CommandServices(
                 storage.node(),
@@ -174,7 +174,7 @@ final class HttpWiring implements ServerAdmin {
         WebSocketSettings sockets = webSockets(config.websocket());
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
         SseMetricsRecorder metrics = new SseCounters(telemetry.sse());
-        LogAnalysisSettings logs = LogAnalysisWiring.settings(config, 0, Optional.empty());
+        LogAnalysisSettings logs = ExtensionWiring.settings(config, 0, Optional.empty());
         McpSettings tools =
                 new McpSettings(config.logs().enabled(), logs.links().publicUrl(), logs.redaction());
         McpLongPollRegistry waits = new McpLongPollRegistry();

@@ -69,7 +69,7 @@ public final class SynapServer {
     private final Telemetry telemetry;
     private final PubSubService pubSub;
     private final RoomWiring rooms;
-    private final LogAnalysisWiring logs;
+    private final ExtensionWiring logs;
     private final PerformanceWiring performance = new PerformanceWiring();
     private final CountDownLatch end = new CountDownLatch(1);
     private final FutureTask<Boolean> stop = new FutureTask<>(this::stopAll);
@@ -118,7 +118,7 @@ public final class SynapServer {
         this.telemetry = new Telemetry(config.metrics(), config.persistence().dir());
         this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
         this.rooms = RoomWiring.of(config, storage, telemetry);
-        this.logs = new LogAnalysisWiring(
+        this.logs = new ExtensionWiring(
                 config,
                 storage.node(),
                 config.persistence().enabled()
@@ -375,7 +375,7 @@ public final class SynapServer {
         return Objects.requireNonNull(accounts);
     }
 
-    LogAnalysisWiring logs() {
+    ExtensionWiring logs() {
         return logs;
     }
 

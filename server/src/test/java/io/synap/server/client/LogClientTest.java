@@ -20,7 +20,7 @@ import io.synap.client.logs.Solution;
 import io.synap.client.logs.TailItem;
 import io.synap.client.logs.Ticket;
 import io.synap.server.Eventually;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.logs.FakeAiProvider.KEY;
+import static io.synap.server.extension.logs.FakeAiProvider.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,12 +12,12 @@ import ch.qos.logback.core.AppenderBase;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
-import io.synap.analysis.store.AiSettings;
+import io.synap.extension.settings.AiSettings;
 import io.synap.server.Eventually;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tracing.Tracing;
-import io.synap.server.logs.FakeAiProvider;
+import io.synap.server.extension.logs.FakeAiProvider;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.URI;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.transport.mcp.McpClient;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
-import io.synap.server.logs.FakeAiProvider;
+import io.synap.server.extension.logs.FakeAiProvider;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.URI;

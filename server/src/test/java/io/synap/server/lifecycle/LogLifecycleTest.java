@@ -3,10 +3,10 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

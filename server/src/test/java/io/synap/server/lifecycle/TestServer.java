@@ -11,7 +11,7 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.server.lifecycle.extension.ExtensionHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -51,7 +51,7 @@ public final class TestServer {
         return server.storage().node();
     }
 
-    public static LogAnalysisService logs(SynapServer server) {
+    public static ExtensionHost logs(SynapServer server) {
         return server.logs().service();
     }
 

@@ -1,6 +1,6 @@
 package io.synap.server.core.command;
 
-import io.synap.analysis.command.ListQuerySchema;
+import io.synap.extension.command.ListQuerySchema;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -1,10 +1,10 @@
 package io.synap.server.core.command;
 
-import io.synap.analysis.LogAnalysis;
-import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.tail.LiveTailService;
-import io.synap.analysis.window.RequestMetricFeed;
+import io.synap.logs.LogAnalysis;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.query.tail.LiveTailService;
+import io.synap.monitoring.window.RequestMetricFeed;
 import io.synap.server.core.quota.RateLimitClass;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;

@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.analysis.trace.Traceparent;
+import io.synap.extension.http.Traceparent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandFamily;

@@ -1,7 +1,7 @@
 package io.synap.server.core.dispatch;
 
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.analysis.command.RetryAfterException;
+import io.synap.extension.command.RetryAfterException;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

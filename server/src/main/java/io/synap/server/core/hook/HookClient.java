@@ -2,7 +2,7 @@ package io.synap.server.core.hook;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.notification.WebhookSignature;
+import io.synap.extension.http.WebhookSignature;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.RequestHeapBudget;

@@ -2,7 +2,7 @@ package io.synap.server.core.logging;
 
 import ch.qos.logback.classic.pattern.ClassicConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import io.synap.analysis.redaction.SecretFieldNames;
+import io.synap.extension.redaction.SecretFieldNames;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;

@@ -1,6 +1,6 @@
 package io.synap.server.core.metrics;
 
-import io.synap.analysis.store.AiCounters;
+import io.synap.logs.store.AiCounters;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,6 @@
 package io.synap.server.core.metrics;
 
-import io.synap.analysis.store.JobCounters;
+import io.synap.jobs.JobCounters;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

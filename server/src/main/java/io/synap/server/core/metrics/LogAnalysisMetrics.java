@@ -1,10 +1,10 @@
 package io.synap.server.core.metrics;
 
-import io.synap.analysis.store.AlertCounters;
-import io.synap.analysis.store.LogAnalysisCounters;
-import io.synap.analysis.store.ReplayCounters;
-import io.synap.analysis.store.RequestCounters;
-import io.synap.analysis.store.RollupCounters;
+import io.synap.alerting.notification.AlertCounters;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.monitoring.replay.ReplayCounters;
+import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.window.RollupCounters;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;

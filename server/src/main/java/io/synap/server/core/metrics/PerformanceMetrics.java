@@ -1,6 +1,6 @@
 package io.synap.server.core.metrics;
 
-import io.synap.analysis.alert.ServerMetricSource;
+import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.server.core.performance.CustomMetrics;
 import io.synap.server.core.performance.PerformanceMonitor;
 import java.util.Map;

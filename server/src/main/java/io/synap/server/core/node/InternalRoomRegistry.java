@@ -1,6 +1,6 @@
 package io.synap.server.core.node;
 
-import io.synap.analysis.store.ProjectRooms;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;

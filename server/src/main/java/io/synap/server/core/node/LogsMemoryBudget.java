@@ -1,7 +1,7 @@
 package io.synap.server.core.node;
 
-import io.synap.analysis.job.JobService;
-import io.synap.analysis.store.ProjectRooms;
+import io.synap.jobs.JobService;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;

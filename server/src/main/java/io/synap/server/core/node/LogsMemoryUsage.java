@@ -1,8 +1,8 @@
 package io.synap.server.core.node;
 
-import io.synap.analysis.job.JobService;
-import io.synap.analysis.store.MetadataStore;
-import io.synap.analysis.store.ProjectRooms;
+import io.synap.jobs.JobService;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.engine.Shard;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.stream.StreamRoom;

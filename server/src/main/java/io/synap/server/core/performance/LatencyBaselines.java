@@ -1,6 +1,6 @@
 package io.synap.server.core.performance;
 
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

@@ -1,6 +1,6 @@
 package io.synap.server.core.performance;
 
-import io.synap.analysis.alert.ServerMetricSource.Metric;
+import io.synap.extension.metrics.ServerMetricSource.Metric;
 import io.synap.server.config.PerformanceConfig;
 import java.math.BigDecimal;
 import java.math.MathContext;

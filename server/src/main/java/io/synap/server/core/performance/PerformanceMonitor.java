@@ -1,9 +1,8 @@
 package io.synap.server.core.performance;
 
-import io.synap.analysis.alert.ServerMetricSource;
-import io.synap.analysis.export.PerformanceHtmlReport;
-import io.synap.analysis.notification.AlertTransitionBatch;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.extension.metrics.ServerMetricSource;
+import io.synap.alerting.notification.AlertTransitionBatch;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.config.PerformanceConfig;

@@ -1,7 +1,7 @@
 package io.synap.server.core.security;
 
-import io.synap.analysis.job.ServerJobQueues;
-import io.synap.analysis.store.ProjectRooms;
+import io.synap.extension.storage.ServerJobQueues;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;

@@ -4,11 +4,11 @@ import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.notification.AlertMatch;
-import io.synap.analysis.notification.AlertOrigin;
-import io.synap.analysis.notification.AlertTransition;
-import io.synap.analysis.redaction.TextRedactor;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.alerting.notification.AlertMatch;
+import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertTransition;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.text.SnakeCaseJson;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

@@ -7,7 +7,7 @@ import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
-import io.synap.analysis.trace.Traceparent;
+import io.synap.extension.http.Traceparent;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

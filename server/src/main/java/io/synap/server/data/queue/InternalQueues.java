@@ -2,9 +2,9 @@ package io.synap.server.data.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.analysis.job.JobService;
-import io.synap.analysis.job.ServerJobQueues;
-import io.synap.analysis.store.ProjectRooms;
+import io.synap.jobs.JobService;
+import io.synap.extension.storage.ServerJobQueues;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.engine.stream.EventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.memory.NativeRange;

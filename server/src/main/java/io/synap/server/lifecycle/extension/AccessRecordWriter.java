@@ -1,10 +1,10 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.analysis.LogAnalysis;
-import io.synap.analysis.request.RequestBatchEncoder;
-import io.synap.analysis.request.RequestRecordStore;
-import io.synap.analysis.store.ApiMonitorSettings;
-import io.synap.analysis.store.RequestCounters;
+import io.synap.logs.LogAnalysis;
+import io.synap.monitoring.request.RequestBatchEncoder;
+import io.synap.monitoring.request.RequestRecordStore;
+import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.monitoring.request.RequestCounters;
 import io.synap.client.room.NewEvent;
 import java.time.Clock;
 import java.time.Duration;
@@ -35,7 +35,7 @@ public final class AccessRecordWriter {
     /** So many batches end the pause. */
     private static final int BATCHES_URGENT = BATCHES_MAX / 4;
 
-    private final LogAnalysisService service;
+    private final ExtensionHost service;
     private final ApiMonitorSettings settings;
     private final RequestCounters counters;
     private final Clock clock;
@@ -50,7 +50,7 @@ public final class AccessRecordWriter {
     /** Whether the last append has failed. Only the first of a series is logged. */
     private volatile boolean isFailing;
 
-    AccessRecordWriter(LogAnalysisService service, ApiMonitorSettings settings, Clock clock) {
+    AccessRecordWriter(ExtensionHost service, ApiMonitorSettings settings, Clock clock) {
         this.service = service;
         this.settings = settings;
         this.counters = service.counters().requests;

@@ -2,9 +2,9 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.report.AnalysisId;
-import io.synap.analysis.report.AnalysisStatusEvent;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.analysis.report.AnalysisId;
+import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.server.core.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -23,11 +23,11 @@ public final class AnalysisProgressSource implements SubscriptionSource {
     private static final String QUERY = "project?:string analysis_id?:string cursor?:string";
     private static final FieldSchema ARGUMENTS = FieldSchema.of(QUERY);
 
-    private final LogAnalysisService service;
+    private final ExtensionHost service;
     private final StreamHandlerRegistry rooms;
 
     /** Adds its command to the registry. */
-    public AnalysisProgressSource(LogAnalysisService service, StreamHandlerRegistry rooms, CommandRegistry commands) {
+    public AnalysisProgressSource(ExtensionHost service, StreamHandlerRegistry rooms, CommandRegistry commands) {
         this.service = service;
         this.rooms = rooms;
         commands.add(COMMAND, call -> call.live().subscribe(call, this));
@@ -42,14 +42,14 @@ public final class AnalysisProgressSource implements SubscriptionSource {
 
     @Override
     public long shards(RequestParameters arguments) {
-        return 1L << LogAnalysisService.SHARD;
+        return 1L << ExtensionHost.SHARD;
     }
 
     @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         service.ensureEnabled();
         ObjectNode given = JsonNodeFactory.instance.objectNode();
-        LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, given);
+        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, given);
         RequestParameters arguments = JsonObjectReader.of(given);
         String project = arguments.textOrNull("project");
         String text = arguments.textOrNull("analysis_id");
@@ -57,7 +57,7 @@ public final class AnalysisProgressSource implements SubscriptionSource {
                 text == null ? null : project == null ? AnalysisId.parse(text) : AnalysisId.parse(text, project);
         project = id == null ? project : id.project();
         if (project != null) {
-            LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+            ExtensionCaller.require(call.identity(), ProjectPermission.READ, project);
         }
         ObjectNode start = given.retain("cursor").put("from", "first");
         AnalysisProgressSubscription subscription = new AnalysisProgressSubscription(

@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.command.StorageErrorMapper;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.command.StorageErrorMapper;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

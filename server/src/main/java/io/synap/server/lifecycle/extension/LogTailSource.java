@@ -2,15 +2,15 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.ListQuerySchema;
-import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.loki.LokiApi;
-import io.synap.analysis.loki.LokiTail;
-import io.synap.analysis.records.LogRecordQuery;
-import io.synap.analysis.store.ProjectRooms;
-import io.synap.analysis.tail.LiveTailService;
-import io.synap.analysis.tail.TailCursor;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.query.loki.LokiApi;
+import io.synap.logs.query.loki.LokiTail;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.query.tail.LiveTailService;
+import io.synap.logs.query.tail.TailCursor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.FieldSchema;
@@ -41,14 +41,14 @@ public final class LogTailSource implements SubscriptionSource {
     private static final String ALL_QUERY = "project?:string " + LogCommandCatalogue.TAIL_QUERY;
     private static final FieldSchema LOKI_ARGUMENTS = FieldSchema.of(LokiTail.ARGUMENTS);
 
-    private final LogAnalysisService service;
+    private final ExtensionHost service;
     private final StreamHandlerRegistry rooms;
     private final ShardAccessor access;
     private final NativeByteString name = new NativeByteString();
 
     /** Adds its commands to the registry. */
     public LogTailSource(
-            LogAnalysisService service, StreamHandlerRegistry rooms, ShardAccessor access, CommandRegistry commands) {
+            ExtensionHost service, StreamHandlerRegistry rooms, ShardAccessor access, CommandRegistry commands) {
         this.service = service;
         this.rooms = rooms;
         this.access = access;
@@ -74,7 +74,7 @@ public final class LogTailSource implements SubscriptionSource {
 
     @Override
     public long shards(RequestParameters arguments) {
-        return 1L << LogAnalysisService.SHARD;
+        return 1L << ExtensionHost.SHARD;
     }
 
     @Override
@@ -82,9 +82,9 @@ public final class LogTailSource implements SubscriptionSource {
         service.ensureEnabled();
         call.name(0, name, "project");
         String project = new String(name.toArray(), StandardCharsets.UTF_8);
-        LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+        ExtensionCaller.require(call.identity(), ProjectPermission.READ, project);
         ObjectNode filters = JsonNodeFactory.instance.objectNode();
-        LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, filters);
+        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
         return open(project, filters, true, sink);
     }
 
@@ -127,7 +127,7 @@ public final class LogTailSource implements SubscriptionSource {
             }
             service.ensureEnabled();
             ObjectNode filters = JsonNodeFactory.instance.objectNode();
-            LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, filters);
+            ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
             if (filters.has("cursor")) {
                 throw JsonObjectReader.invalid("only the tail of one project has a cursor; continue with 'from'");
             }
@@ -142,7 +142,7 @@ public final class LogTailSource implements SubscriptionSource {
                     service,
                     sink,
                     LogRecordQuery.projects(filters)
-                            .and(project -> LogCallerContext.may(identity, ProjectPermission.READ, project)),
+                            .and(project -> ExtensionCaller.may(identity, ProjectPermission.READ, project)),
                     from,
                     (project, start, part) ->
                             LogTailSource.this.open(project, filters.deepCopy().put("from", start), false, part));
@@ -173,9 +173,9 @@ public final class LogTailSource implements SubscriptionSource {
         public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
             service.ensureEnabled();
             String project = project(call);
-            LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+            ExtensionCaller.require(call.identity(), ProjectPermission.READ, project);
             ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-            LogAnalysisHandlers.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
+            ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
             LokiTail request = new LokiTail(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());
             ObjectNode none = arguments.objectNode();
             StreamHandlerRegistry.Start found = start(project, none);

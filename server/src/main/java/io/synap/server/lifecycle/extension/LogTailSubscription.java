@@ -1,11 +1,11 @@
 package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.loki.LokiApi;
-import io.synap.analysis.loki.LokiTail;
-import io.synap.analysis.tail.LiveTailService;
-import io.synap.analysis.tail.LiveTailSubscription;
-import io.synap.analysis.tail.TailCursor;
+import io.synap.logs.query.loki.LokiApi;
+import io.synap.logs.query.loki.LokiTail;
+import io.synap.logs.query.tail.LiveTailService;
+import io.synap.logs.query.tail.LiveTailSubscription;
+import io.synap.logs.query.tail.TailCursor;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionEvent;
@@ -161,7 +161,7 @@ final class LogTailSubscription implements LiveSubscription {
     private void end(SynapException reason) {
         close();
         try {
-            access.ensureServed(1L << LogAnalysisService.SHARD);
+            access.ensureServed(1L << ExtensionHost.SHARD);
         } catch (SynapException moved) {
             sink.end(moved);
             return;

@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle.extension;
 
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.analysis.store.LogProjectStore;
-import io.synap.analysis.window.RequestMetricFeed;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.window.RequestMetricFeed;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -38,7 +38,7 @@ final class MultiProjectTail implements LiveSubscription {
 
     /** @param from where the tails of the projects start that exist already */
     MultiProjectTail(
-            LogAnalysisService service, SubscriptionSink sink, Predicate<String> wanted, String from, Opener opener) {
+            ExtensionHost service, SubscriptionSink sink, Predicate<String> wanted, String from, Opener opener) {
         this.sink = sink;
         this.opener = opener;
         this.from = from;

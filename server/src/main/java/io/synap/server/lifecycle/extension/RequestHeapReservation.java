@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.analysis.command.LogCommandRequest;
-import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
@@ -11,7 +11,7 @@ import io.synap.server.core.node.RequestHeapBudget;
  * What one request uses of {@code logs.heap_bytes_max}. Requests share what patterns and jobs leave, and at most half of the budget,
  * so that other commands keep a part of the {@link RequestHeapBudget}. Confined to one thread at a time.
  */
-final class RequestHeapReservation implements LogCommandRequest.Heap {
+final class RequestHeapReservation implements ExtensionRequest.Heap {
     /** Requests up to this size may exceed the limit by a quarter, so that large ones do not starve them. */
     private static final long SMALL_BYTES = 64 << 10;
 

@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.analysis.store.LogProjectStore;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.SubscriptionSink;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 final class SubscriptionPoller<T> {
     static final int SUBSCRIPTIONS_MAX = 200;
 
-    private final LogAnalysisService service;
+    private final ExtensionHost service;
     private final SubscriptionSink sink;
     private final Function<LogProjectStore, T> query;
     private final Consumer<T> consumer;
@@ -28,7 +28,7 @@ final class SubscriptionPoller<T> {
 
     /** @throws SynapException TOO_MANY_SUBSCRIPTIONS */
     SubscriptionPoller(
-            LogAnalysisService service,
+            ExtensionHost service,
             SubscriptionSink sink,
             Function<LogProjectStore, T> query,
             Consumer<T> consumer,

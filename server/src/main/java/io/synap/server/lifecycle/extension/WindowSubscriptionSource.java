@@ -2,11 +2,11 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.window.EndpointMetricsRow;
-import io.synap.analysis.window.RequestMetricCommands;
-import io.synap.analysis.window.RequestMetricFeed;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.monitoring.window.EndpointMetricsRow;
+import io.synap.monitoring.window.RequestMetricCommands;
+import io.synap.monitoring.window.RequestMetricFeed;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.FieldSchema;
 import io.synap.server.core.command.LogCommandCatalogue;
@@ -32,11 +32,11 @@ public final class WindowSubscriptionSource implements SubscriptionSource {
     private static final FieldSchema ARGUMENTS = FieldSchema.of(QUERY);
     private static final long PAUSE_MILLIS = 500;
 
-    private final LogAnalysisService service;
+    private final ExtensionHost service;
     private final LogTailSource tails;
 
     /** Adds its command to the registry. */
-    public WindowSubscriptionSource(LogAnalysisService service, LogTailSource tails, CommandRegistry commands) {
+    public WindowSubscriptionSource(ExtensionHost service, LogTailSource tails, CommandRegistry commands) {
         this.service = service;
         this.tails = tails;
         commands.add(COMMAND, call -> call.live().subscribe(call, this));
@@ -49,24 +49,24 @@ public final class WindowSubscriptionSource implements SubscriptionSource {
 
     @Override
     public long shards(RequestParameters arguments) {
-        return 1L << LogAnalysisService.SHARD;
+        return 1L << ExtensionHost.SHARD;
     }
 
     @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         service.ensureEnabled();
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-        LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, arguments);
+        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, arguments);
         String project = JsonObjectReader.of(arguments).textOrNull("project");
         ClientIdentity identity = call.identity();
         if (project != null) {
-            LogCallerContext.require(identity, ProjectPermission.READ, project);
+            ExtensionCaller.require(identity, ProjectPermission.READ, project);
             var _ = tails.start(project, arguments.objectNode());
         }
         return new Subscription(
                 sink,
                 project,
-                new RequestMetricFeed(arguments, id -> LogCallerContext.may(identity, ProjectPermission.READ, id)));
+                new RequestMetricFeed(arguments, id -> ExtensionCaller.may(identity, ProjectPermission.READ, id)));
     }
 
     /** {@code metric-update}: {@code {window}}. */

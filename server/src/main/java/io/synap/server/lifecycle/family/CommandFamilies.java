@@ -24,7 +24,7 @@ import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import io.synap.server.data.topic.TopicService;
 import io.synap.server.data.topic.json.TopicHandlerRegistry;
 import io.synap.server.lifecycle.extension.AnalysisProgressSource;
-import io.synap.server.lifecycle.extension.LogAnalysisHandlers;
+import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import io.synap.server.lifecycle.extension.LogTailSource;
 import io.synap.server.lifecycle.extension.WindowSubscriptionSource;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ public final class CommandFamilies {
     private final TopicHandlerRegistry topics;
     private final QueueHandlerRegistry queues;
     private final PubSubHandlerRegistry channels;
-    private final LogAnalysisHandlers logs;
+    private final ExtensionDispatcher logs;
 
     /** Adds all commands to the registry. */
     public CommandFamilies(CommandExecutor loop, CommandServices setup, CommandMetricsRecorder metrics) {
@@ -104,7 +104,7 @@ public final class CommandFamilies {
         livePaths.addAll(tails.livePaths());
         livePaths.add(new WindowSubscriptionSource(setup.logs(), tails, commands).livePath());
         livePaths.addAll(new AnalysisProgressSource(setup.logs(), streams, commands).livePaths());
-        logs = new LogAnalysisHandlers(setup.logs(), setup.reports(), access, setup.limits(), commands);
+        logs = new ExtensionDispatcher(setup.logs(), setup.reports(), access, setup.limits(), commands);
     }
 
     public List<SubscriptionRoute> livePaths() {
@@ -131,7 +131,7 @@ public final class CommandFamilies {
         return topics;
     }
 
-    public LogAnalysisHandlers logs() {
+    public ExtensionDispatcher logs() {
         return logs;
     }
 

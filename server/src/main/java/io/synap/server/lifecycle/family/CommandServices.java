@@ -17,7 +17,7 @@ import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.server.lifecycle.extension.ExtensionHost;
 
 /**
  * The dependencies of all command handlers, shared by all event loops and transports. Thread-safe.
@@ -52,6 +52,6 @@ public record CommandServices(
         PerformanceMonitor performance,
         HttpConnectionRegistry clients,
         AccountAuthenticator accounts,
-        LogAnalysisService logs,
+        ExtensionHost logs,
         CompletionPublisher.Reports reports,
         CollectionHandlerRegistry.Shared collections) {}

@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle.network;
 
-import io.synap.analysis.notification.OutboundTransport;
-import io.synap.analysis.source.LogSourceNetwork;
+import io.synap.extension.http.OutboundTransport;
+import io.synap.logs.ingest.source.LogSourceNetwork;
 import io.synap.server.config.LogsConfig;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

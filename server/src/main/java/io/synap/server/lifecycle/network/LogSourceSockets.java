@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle.network;
 
-import io.synap.analysis.notification.OutboundTransport.Receiver;
-import io.synap.analysis.source.LogSourceNetwork;
+import io.synap.extension.http.OutboundTransport.Receiver;
+import io.synap.logs.ingest.source.LogSourceNetwork;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.HttpClientFactory;

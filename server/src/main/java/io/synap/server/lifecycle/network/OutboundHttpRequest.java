@@ -1,9 +1,9 @@
 package io.synap.server.lifecycle.network;
 
 import io.netty.handler.ssl.NotSslRecordException;
-import io.synap.analysis.notification.OutboundTransport.Receiver;
-import io.synap.analysis.source.LogSourceNetwork;
-import io.synap.analysis.source.LogSourceNetwork.Response;
+import io.synap.extension.http.OutboundTransport.Receiver;
+import io.synap.logs.ingest.source.LogSourceNetwork;
+import io.synap.logs.ingest.source.LogSourceNetwork.Response;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;

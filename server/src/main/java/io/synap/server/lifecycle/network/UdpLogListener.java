@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle.network;
 
-import io.synap.analysis.source.LogSourceNetwork;
+import io.synap.logs.ingest.source.LogSourceNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;

@@ -1,14 +1,14 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.geo.GeoLocationParser;
-import io.synap.analysis.parse.CharScanner;
-import io.synap.analysis.request.EndpointNormalizer;
-import io.synap.analysis.request.GeoLocation;
-import io.synap.analysis.request.HttpRequestRecord;
-import io.synap.analysis.request.RequestBatchEncoder;
-import io.synap.analysis.shipper.RequestIngestCommands;
-import io.synap.analysis.store.ApiMonitorSettings;
-import io.synap.analysis.trace.Traceparent;
+import io.synap.monitoring.geo.GeoLocationParser;
+import io.synap.logs.parse.CharScanner;
+import io.synap.monitoring.request.EndpointNormalizer;
+import io.synap.extension.http.GeoLocation;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.monitoring.request.RequestBatchEncoder;
+import io.synap.monitoring.ingest.RequestIngestCommands;
+import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.extension.http.Traceparent;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.tracing.RequestSpan;

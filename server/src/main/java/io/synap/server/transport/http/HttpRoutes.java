@@ -20,7 +20,7 @@ final class HttpRoutes {
         routes.addAll(ChangeFeedRoutes.routes());
         routes.addAll(PresenceRoutes.routes());
         routes.addAll(AccountRoutes.of(families.accounts()));
-        routes.addAll(new LogRoutes(families.logs()).routes());
+        routes.addAll(new ExtensionRoutes(families.logs()).routes());
         routes.addAll(new SystemRoutes(families.system()).routes());
         routes.addAll(new PerformanceRoutes(families.performance().monitor()).routes());
         routes.addAll(new CommandEnvelopeRoutes(loop).routes());

@@ -1,6 +1,6 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.export.PerformanceHtmlReport;
+import io.synap.server.core.performance.PerformanceHtmlReport;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.PerformanceCommandCatalogue;
 import io.synap.server.core.performance.PerformanceMonitor;

@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.loki.LokiApi;
-import io.synap.analysis.share.ShareLinkPages;
-import io.synap.analysis.shipper.LogLineIngestCommands;
+import io.synap.logs.query.loki.LokiApi;
+import io.synap.logs.export.share.ShareLinkPages;
+import io.synap.logs.ingest.shipper.LogLineIngestCommands;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.value.JsonResultEncoder;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.command.LogCommandReply;
+import io.synap.extension.command.ExtensionReply;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.vertx.core.buffer.Buffer;
@@ -50,7 +50,7 @@ final class ResponseBodyStream extends OutputStream {
      *
      * @throws SynapException if the client has left or stalls, whatever the writer has made of that
      */
-    byte[] fill(LogCommandReply.Writer writer) {
+    byte[] fill(ExtensionReply.Writer writer) {
         try {
             writer.write(this);
         } catch (IOException failed) {

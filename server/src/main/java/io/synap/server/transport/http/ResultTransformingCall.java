@@ -49,7 +49,7 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
 
     /** The scheme and the host by which the client has reached the server, for links. */
     protected final String serverUrl() {
-        return LogRoutes.origin(exchange);
+        return ExtensionRoutes.origin(exchange);
     }
 
     final void fail(ErrorCode code, String detail) {

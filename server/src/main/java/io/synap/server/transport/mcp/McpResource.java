@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param template a URI in which whole segments such as {@code {project}} are arguments of the tool. A client can add
  *     the tool's other arguments as a query
  */
-record McpResource(String template, String name, String description, McpTool tool) {
+public record McpResource(String template, String name, String description, McpTool tool) {
     static final int URI_CHARS_MAX = 8192;
 
     boolean isTemplate() {

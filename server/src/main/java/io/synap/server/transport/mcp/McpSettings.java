@@ -1,6 +1,6 @@
 package io.synap.server.transport.mcp;
 
-import io.synap.analysis.store.RedactionSettings;
+import io.synap.extension.redaction.RedactionSettings;
 
 /**
  * What the tools need of the server's configuration. Immutable.

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param presenter turns the command's result into what the model reads, within the budget of the tier. It runs on a worker
  *     thread, and throws a {@code SynapException} for an error
  */
-record McpTool(
+public record McpTool(
         String name,
         CommandSpec command,
         String description,
@@ -43,7 +43,7 @@ record McpTool(
     }
 
     /** A tool that passes its arguments on. A command that takes {@code tier} fits its result itself. */
-    static McpTool of(String name, String command, String description) {
+    public static McpTool of(String name, String command, String description) {
         CommandSpec spec = CommandCatalogue.get(command);
         boolean fitsItself = spec.takes().names().contains(McpToolArgument.TIER.name());
         return new McpTool(
@@ -57,7 +57,7 @@ record McpTool(
     }
 
     /** @param field {@code name:type}, or {@code name?:type} if it is optional; see {@link McpToolArgument} for the types */
-    McpTool takes(String field, String about, String... choices) {
+    public McpTool takes(String field, String about, String... choices) {
         List<McpToolArgument> all = Stream.concat(
                         arguments.stream().limit(arguments.size() - 1L),
                         Stream.of(McpToolArgument.of(field, about, choices), McpToolArgument.TIER))
@@ -65,15 +65,15 @@ record McpTool(
         return new McpTool(name, command, description, all, hints, payload, presenter);
     }
 
-    McpTool hinting(Hint... all) {
+    public McpTool hinting(Hint... all) {
         return new McpTool(name, command, description, arguments, Set.of(all), payload, presenter);
     }
 
-    McpTool sending(BiConsumer<ObjectNode, McpToolInput> change) {
+    public McpTool sending(BiConsumer<ObjectNode, McpToolInput> change) {
         return new McpTool(name, command, description, arguments, hints, payload.andThen(change), presenter);
     }
 
-    McpTool showing(BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
+    public McpTool showing(BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
         return new McpTool(name, command, description, arguments, hints, payload, show);
     }
 

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.analysis.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.FieldSchema;
 import io.synap.server.core.value.JsonObjectReader;

@@ -1,5 +1,6 @@
 package io.synap.server.transport.mcp;
 
+import io.synap.server.lifecycle.mcp.McpLogTools;
 import java.util.List;
 import java.util.stream.Stream;
 

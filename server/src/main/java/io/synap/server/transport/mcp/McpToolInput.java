@@ -1,10 +1,10 @@
 package io.synap.server.transport.mcp;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.context.ConsoleLinks;
-import io.synap.analysis.store.RedactionSettings;
-import io.synap.analysis.tokenbudget.DetailTier;
-import io.synap.analysis.tokenbudget.TokenBudget;
+import io.synap.extension.text.ConsoleLinks;
+import io.synap.extension.redaction.RedactionSettings;
+import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.TokenBudget;
 import java.util.List;
 
 /**
@@ -13,14 +13,14 @@ import java.util.List;
  * @param arguments checked, and without {@code tier}
  * @param serverUrl the scheme and the host by which the client has reached the server, without a slash at the end
  */
-record McpToolInput(ObjectNode arguments, DetailTier tier, String serverUrl, RedactionSettings redaction) {
+public record McpToolInput(ObjectNode arguments, DetailTier tier, String serverUrl, RedactionSettings redaction) {
     /** An argument as text; empty if it was not given. */
-    String text(String name) {
+    public String text(String name) {
         return arguments.path(name).asText("");
     }
 
     /** The absolute address of a page of the console, with alternating names and values of its parameters. */
-    String link(String page, String... parameters) {
+    public String link(String page, String... parameters) {
         return serverUrl + ConsoleLinks.page(page, parameters);
     }
 

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.tokenbudget.DetailTier;
-import io.synap.analysis.tokenbudget.LlmTokenEstimator;
+import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.LlmTokenEstimator;
 import io.synap.server.core.value.JsonObjectReader;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;

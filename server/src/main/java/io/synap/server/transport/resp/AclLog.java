@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp;
 
-import io.synap.analysis.parse.CharScanner;
+import io.synap.logs.parse.CharScanner;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.MissingGrantException;
 import io.synap.server.core.security.PermissionDomain;

@@ -3,7 +3,7 @@ package io.synap.server.client.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.cluster.sharding.TwoGroupCluster;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;

@@ -21,7 +21,7 @@ import io.synap.client.error.RejectedException;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.hook.FakeHookBackend.Reply;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.TempDirectories;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.account.SteppedClock;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

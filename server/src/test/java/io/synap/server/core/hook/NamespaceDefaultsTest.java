@@ -3,11 +3,11 @@ package io.synap.server.core.hook;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.analysis.notification.WebhookSignature;
+import io.synap.extension.http.WebhookSignature;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.process.RespClient;
 import java.nio.file.Files;
 import java.nio.file.Path;

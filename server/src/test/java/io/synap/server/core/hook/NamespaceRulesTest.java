@@ -16,7 +16,7 @@ import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.hook.FakeHookBackend.Reply;
 import io.synap.server.core.node.RequestHeapBudget;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.process.RespClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

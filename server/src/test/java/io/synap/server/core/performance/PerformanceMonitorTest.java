@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.alert.ServerMetricSource.Metric;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.extension.metrics.ServerMetricSource.Metric;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;

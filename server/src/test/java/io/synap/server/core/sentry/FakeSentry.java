@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.extension.text.SnakeCaseJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -3,9 +3,9 @@ package io.synap.server.core.sentry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.notification.AlertOrigin;
-import io.synap.analysis.notification.AlertTransition;
-import io.synap.analysis.notification.AlertTransitionBatch;
+import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertTransition;
+import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.http.HttpHeaders;

@@ -2,8 +2,8 @@ package io.synap.server.lifecycle.extension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.ProjectPermission;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
 import io.synap.server.Eventually;
 import java.time.Duration;
 import java.util.concurrent.Callable;

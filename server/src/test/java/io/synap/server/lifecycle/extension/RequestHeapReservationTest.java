@@ -3,7 +3,7 @@ package io.synap.server.lifecycle.extension;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.analysis.store.LogAnalysisCounters;
+import io.synap.logs.store.LogAnalysisCounters;
 import org.junit.jupiter.api.Test;
 
 class RequestHeapReservationTest {

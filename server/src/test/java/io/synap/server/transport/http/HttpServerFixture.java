@@ -1,6 +1,6 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.store.RedactionSettings;
+import io.synap.extension.redaction.RedactionSettings;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;
@@ -42,7 +42,7 @@ import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.LogAnalysisWiring;
+import io.synap.server.lifecycle.ExtensionWiring;
 import io.synap.server.lifecycle.family.CommandServices;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
 import io.synap.server.transport.mcp.McpRoutes;
@@ -104,7 +104,7 @@ final class HttpServerFixture implements AutoCloseable {
     private final @Nullable NodePersistence kept;
     private final DelayedQuorum.@Nullable OfNode majority;
     private final ChangeFeed feed;
-    private final LogAnalysisWiring logs;
+    private final ExtensionWiring logs;
     private final HttpApiServer edge;
     private boolean stopped;
     private final HttpClient client =
@@ -288,8 +288,8 @@ final class HttpServerFixture implements AutoCloseable {
                 1 << 20, 8L << 20, 64, 16 << 10, 64 << 10, headerMillis, bodyMillis, NEVER_MILLIS, 32 << 10);
     }
 
-    static LogAnalysisWiring logs(DataNode node) {
-        return new LogAnalysisWiring(SynapConfig.defaults(), node, Optional.empty());
+    static ExtensionWiring logs(DataNode node) {
+        return new ExtensionWiring(SynapConfig.defaults(), node, Optional.empty());
     }
 
     static CommandServices services(
@@ -298,7 +298,7 @@ final class HttpServerFixture implements AutoCloseable {
             ChangeFeed feed,
             ServerAdmin admin,
             PubSubService pubSub,
-            LogAnalysisWiring logs) {
+            ExtensionWiring logs) {
         return new CommandServices(
                 node,
                 control,

@@ -11,7 +11,7 @@ import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.value.BoundedJsonParser;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.synap.server.config.ConfigSource;
 import io.synap.server.lifecycle.InProcessServerFixture;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.logs.FakeAiProvider;
+import io.synap.server.extension.logs.FakeAiProvider;
 import io.synap.server.process.RespClient;
 import io.synap.server.transport.http.OpenApiExample.Content;
 import io.synap.server.transport.http.OpenApiExampleClient.Response;

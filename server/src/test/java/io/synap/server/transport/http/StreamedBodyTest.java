@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.value.BoundedJsonParser;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

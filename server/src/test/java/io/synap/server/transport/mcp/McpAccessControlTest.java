@@ -2,10 +2,10 @@ package io.synap.server.transport.mcp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.analysis.store.MetadataStore;
+import io.synap.logs.store.MetadataStore;
 import io.synap.server.Eventually;
-import io.synap.server.logs.LogServerFixture;
-import io.synap.server.logs.LogServerFixture.Answer;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.LogServerFixture.Answer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

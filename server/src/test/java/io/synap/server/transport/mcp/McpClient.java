@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.analysis.tokenbudget.LlmTokenEstimator;
-import io.synap.server.logs.LogServerFixture.Answer;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.tokenbudget.LlmTokenEstimator;
+import io.synap.server.extension.LogServerFixture.Answer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

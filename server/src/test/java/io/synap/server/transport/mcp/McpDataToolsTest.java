@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.tokenbudget.DetailTier;
-import io.synap.server.logs.LogServerFixture;
+import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.server.extension.LogServerFixture;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;

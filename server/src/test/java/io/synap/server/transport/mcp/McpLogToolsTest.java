@@ -1,18 +1,18 @@
 package io.synap.server.transport.mcp;
 
-import static io.synap.server.logs.LargeProjectFixtures.column;
-import static io.synap.server.logs.LargeProjectFixtures.pages;
-import static io.synap.server.logs.PromptInjectionCorpus.INVISIBLE;
-import static io.synap.server.logs.PromptInjectionCorpus.ORDER;
-import static io.synap.server.logs.PromptInjectionCorpus.SECRET;
+import static io.synap.server.extension.logs.LargeProjectFixtures.column;
+import static io.synap.server.extension.logs.LargeProjectFixtures.pages;
+import static io.synap.server.extension.logs.PromptInjectionCorpus.INVISIBLE;
+import static io.synap.server.extension.logs.PromptInjectionCorpus.ORDER;
+import static io.synap.server.extension.logs.PromptInjectionCorpus.SECRET;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.store.SnakeCaseJson;
-import io.synap.server.logs.LargeProjectFixtures;
-import io.synap.server.logs.LogServerFixture;
-import io.synap.server.logs.PromptInjectionCorpus;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.logs.LargeProjectFixtures;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.logs.PromptInjectionCorpus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

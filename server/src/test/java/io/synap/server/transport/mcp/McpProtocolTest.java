@@ -3,8 +3,8 @@ package io.synap.server.transport.mcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.logs.LogServerFixture;
-import io.synap.server.logs.LogServerFixture.Answer;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.LogServerFixture.Answer;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

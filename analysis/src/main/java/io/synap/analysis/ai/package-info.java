@@ -1,5 +1,0 @@
-/** The providers of AI models: which ones a project uses, the calls to them, their circuit breakers, and the cache of answers. */
-@NullMarked
-package io.synap.analysis.ai;
-
-import org.jspecify.annotations.NullMarked;

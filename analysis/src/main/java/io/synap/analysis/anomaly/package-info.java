@@ -1,5 +1,0 @@
-/** Finds what is unusual in the records of a project. It needs no training: the records are their own baseline. */
-@NullMarked
-package io.synap.analysis.anomaly;
-
-import org.jspecify.annotations.NullMarked;

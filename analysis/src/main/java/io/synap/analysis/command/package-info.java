@@ -1,5 +1,0 @@
-/** How log analysis declares its commands and routes to the server, which checks the rights of the caller. */
-@NullMarked
-package io.synap.analysis.command;
-
-import org.jspecify.annotations.NullMarked;

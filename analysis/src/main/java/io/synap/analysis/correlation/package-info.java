@@ -1,5 +1,0 @@
-/** Finds what occurs together in logs, and puts several logs on one timeline. */
-@NullMarked
-package io.synap.analysis.correlation;
-
-import org.jspecify.annotations.NullMarked;

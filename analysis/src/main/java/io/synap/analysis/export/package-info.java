@@ -1,8 +1,0 @@
-/**
- * Writes analyses and records as files: a report in HTML, and JSON, JSON lines and CSV. Start at
- * {@code ReportExporter}.
- */
-@NullMarked
-package io.synap.analysis.export;
-
-import org.jspecify.annotations.NullMarked;

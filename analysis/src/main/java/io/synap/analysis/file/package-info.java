@@ -1,5 +1,0 @@
-/** Mines a log file without a server. */
-@NullMarked
-package io.synap.analysis.file;
-
-import org.jspecify.annotations.NullMarked;

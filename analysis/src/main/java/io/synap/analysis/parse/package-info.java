@@ -1,5 +1,0 @@
-/** Reads logs: their encoding, their lines and entries, and the parts of each entry. */
-@NullMarked
-package io.synap.analysis.parse;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Finds the patterns of log messages. {@code VariableMasker} makes tokens, and {@code PatternMiner} groups them. */
-@NullMarked
-package io.synap.analysis.pattern;
-
-import org.jspecify.annotations.NullMarked;

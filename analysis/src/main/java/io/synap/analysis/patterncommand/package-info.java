@@ -1,5 +1,0 @@
-/** The commands that list, show and edit the patterns of a project. */
-@NullMarked
-package io.synap.analysis.patterncommand;
-
-import org.jspecify.annotations.NullMarked;

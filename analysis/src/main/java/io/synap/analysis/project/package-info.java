@@ -1,5 +1,0 @@
-/** The commands on projects: their settings, their deletion and their statistics. */
-@NullMarked
-package io.synap.analysis.project;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Snapshots of requests and their responses: which are kept, their redaction, their replay, and the comparison of responses. */
-@NullMarked
-package io.synap.analysis.replay;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Analyses: calculations over a file, a range or a room that run in the background, and whose results are kept. */
-@NullMarked
-package io.synap.analysis.report;
-
-import org.jspecify.annotations.NullMarked;

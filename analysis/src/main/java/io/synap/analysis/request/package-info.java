@@ -1,5 +1,0 @@
-/** Records of HTTP requests, and the room in which a project keeps them. */
-@NullMarked
-package io.synap.analysis.request;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The commands that use the index: search, histogram, top values, and saved searches. */
-@NullMarked
-package io.synap.analysis.search;
-
-import org.jspecify.annotations.NullMarked;

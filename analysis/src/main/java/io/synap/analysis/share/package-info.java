@@ -1,5 +1,0 @@
-/** Share links, which show the report of an analysis to people without a login. */
-@NullMarked
-package io.synap.analysis.share;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The sources of a project: listeners for syslog and GELF, and files, commands and URLs that the server reads. Start at
- * {@link io.synap.analysis.source.LogSourceSupervisor}.
- */
-@NullMarked
-package io.synap.analysis.source;
-
-import org.jspecify.annotations.NullMarked;

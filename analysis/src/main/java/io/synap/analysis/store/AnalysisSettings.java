@@ -1,8 +1,0 @@
-package io.synap.analysis.store;
-
-/**
- * What a project may keep of its analyses. Immutable.
- *
- * @param bytesMax of their states and compressed results
- */
-public record AnalysisSettings(long countMax, long bytesMax) {}

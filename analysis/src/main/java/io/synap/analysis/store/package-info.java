@@ -1,5 +1,0 @@
-/** What log analysis keeps in the server's rooms, and how it is encoded. */
-@NullMarked
-package io.synap.analysis.store;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Follows the records of a project for a client that receives them live. */
-@NullMarked
-package io.synap.analysis.tail;
-
-import org.jspecify.annotations.NullMarked;

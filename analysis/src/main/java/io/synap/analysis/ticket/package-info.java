@@ -1,5 +1,0 @@
-/** Tickets: problems that a person or an assistant has found in logs, with a copy of the evidence. */
-@NullMarked
-package io.synap.analysis.ticket;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Rolls request records up into minute, hour and day windows, and serves queries from them. */
-@NullMarked
-package io.synap.analysis.window;
-
-import org.jspecify.annotations.NullMarked;

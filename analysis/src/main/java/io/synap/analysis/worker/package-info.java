@@ -1,5 +1,0 @@
-/** Consumes the input of projects: parses and mines it, and stores records, patterns and counts. */
-@NullMarked
-package io.synap.analysis.worker;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,96 @@
+package io.synap.alerting.notification;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.store.MetadataStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Reads the arguments that rules, channels and silences have in common. Each method throws INVALID_ARGUMENT. Stateless. */
+public final class AlertArgumentParser {
+    private static final Pattern LABEL = Pattern.compile("[A-Za-z_][A-Za-z0-9_.-]{0,63}");
+    private static final int LABELS_MAX = 8;
+
+    private AlertArgumentParser() {}
+
+    /** A short text without line breaks. */
+    public static String line(ExtensionRequest request, String name, String otherwise) {
+        return line(name, request.text(name, otherwise));
+    }
+
+    private static String line(String name, String text) {
+        if (!AlertMatch.line(text).equals(text)) {
+            throw ExtensionRequest.invalid(
+                    name + " must be one line of at most 240 bytes, without control characters");
+        }
+        return text;
+    }
+
+    /** One of some words. */
+    public static String choice(ExtensionRequest request, String name, String otherwise, List<String> words) {
+        String word = request.text(name, otherwise);
+        if (!words.contains(word)) {
+            throw ExtensionRequest.invalid(name + " must be one of " + String.join(", ", words));
+        }
+        return word;
+    }
+
+    /** An array of different short texts. */
+    public static List<String> texts(ExtensionRequest request, String name, List<String> otherwise, int max) {
+        if (!request.has(name)) {
+            return otherwise;
+        }
+        JsonNode given = request.arguments().path(name);
+        if (!given.isArray() || given.size() > max || !given.valueStream().allMatch(JsonNode::isTextual)) {
+            throw ExtensionRequest.invalid(name + " must be an array of at most " + max + " strings");
+        }
+        return given.valueStream()
+                .map(each -> line(name, each.asText()))
+                .distinct()
+                .toList();
+    }
+
+    /** An object with the names and the values of labels. */
+    public static SortedMap<String, String> labels(
+            ExtensionRequest request, String name, Map<String, String> otherwise) {
+        if (!request.has(name)) {
+            return new TreeMap<>(otherwise);
+        }
+        JsonNode given = request.arguments().path(name);
+        if (!given.isObject()
+                || given.size() > LABELS_MAX
+                || !given.valueStream().allMatch(JsonNode::isTextual)) {
+            throw ExtensionRequest.invalid(name + " must be an object with at most " + LABELS_MAX + " strings");
+        }
+        SortedMap<String, String> labels = new TreeMap<>();
+        given.forEachEntry((label, value) -> labels.put(label(name, label), line(name, value.asText())));
+        return labels;
+    }
+
+    /** Checks the name of a label in this argument. */
+    public static String label(String argument, String label) {
+        if (!LABEL.matcher(label).matches()) {
+            throw ExtensionRequest.invalid(
+                    "a label in " + argument + " has 1 to 64 letters, digits and _.-, and starts with a letter or _");
+        }
+        return label;
+    }
+
+    /** Refuses a further item of a project that has its id, or has too many. */
+    public static void checkFree(
+            MetadataStore catalogue, MetadataStore.Kind<?> kind, String project, String id, int max, int allMax) {
+        if (catalogue.find(kind, catalogue.project(project).id(), id).isPresent()) {
+            throw new SynapException(ErrorCode.ID_TAKEN, "the project has a " + kind.name() + " '" + id + "' already");
+        }
+        if (catalogue.list(kind, project).size() >= max || catalogue.list(kind).size() >= allMax) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "a project has at most " + max + " " + kind.name() + "s, and a server " + allMax);
+        }
+    }
+}

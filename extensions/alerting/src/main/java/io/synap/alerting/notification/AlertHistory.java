@@ -1,0 +1,100 @@
+package io.synap.alerting.notification;
+
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomSettings;
+import io.synap.protocol.error.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A project's alert transitions: a room with one event for each. Stateless. */
+final class AlertHistory {
+    private static final int EVENTS_MAX = 10_000;
+    private static final int BYTES_MAX = 4 << 20;
+
+    /** @param notification the id; null if the change was suppressed */
+    record Row(
+            String id,
+            long timeMs,
+            String rule,
+            String severity,
+            String status,
+            Map<String, String> labels,
+            double value,
+            String summary,
+            String example,
+            long startedMs,
+            @Nullable String suppressed,
+            @Nullable String notification) {}
+
+    private static final ListQuerySchema<Row> FIELDS = ListQuerySchema.of("id", Row::id)
+            .time("time_ms", Row::timeMs)
+            .text("rule", Row::rule)
+            .text("severity", Row::severity)
+            .text("status", Row::status)
+            .text("summary", Row::summary)
+            .text("example", Row::example)
+            .text("suppressed", Row::suppressed)
+            .text("notification", Row::notification)
+            .attributes((row, name) -> row.labels().getOrDefault(name, ""))
+            .searching("rule", "summary", "example")
+            .orderedBy("time_ms", true);
+
+    static final LogCommand LIST = FIELDS.declare(LogCommand.of(
+                    "logs.alert_history", ProjectPermission.READ, "Lists when alerts have fired and were resolved.")
+            .at("GET", NotificationCommands.ALERTS + "/history")
+            .takes("project:string"));
+
+    private AlertHistory() {}
+
+    private static String room(ProjectRooms project) {
+        return ProjectRooms.PREFIX + "alert-history:" + project.project();
+    }
+
+    static void append(ProjectRooms project, AlertTransitionBatch report) {
+        List<NewEvent<byte[]>> events = new ArrayList<>();
+        for (AlertTransition change : report.changes()) {
+            Row row = new Row(
+                    report.id() + "-" + events.size(),
+                    report.timeMs(),
+                    report.origin().id(),
+                    report.origin().severity(),
+                    change.status(),
+                    change.labels(),
+                    change.value(),
+                    change.summary(),
+                    change.example(),
+                    change.startedMs(),
+                    change.suppressed(),
+                    change.suppressed() == null ? report.id() : null);
+            events.add(NewEvent.of(SnakeCaseJson.write(row)).type(change.status()));
+        }
+        project.rooms()
+                .getOrCreate(
+                        room(project),
+                        RoomSettings.unchanged().keepEvents(EVENTS_MAX).keepBytes(BYTES_MAX));
+        project.rooms().publishAll(room(project), events);
+    }
+
+    static ExtensionReply list(ProjectRooms project, ExtensionRequest request) {
+        boolean exists = ProjectRooms.unless(
+                ErrorCode.ROOM_NOT_FOUND, () -> project.rooms().info(room(project)));
+        Stream<RoomEvent<byte[]>> events = exists ? project.events(room(project), From.first()) : Stream.empty();
+        return FIELDS.answer(request, events.map(event -> SnakeCaseJson.read(event.value(), Row.class)), row -> row);
+    }
+
+    static void delete(ProjectRooms project) {
+        ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> project.rooms().delete(room(project)));
+    }
+}

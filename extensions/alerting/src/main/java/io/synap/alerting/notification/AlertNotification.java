@@ -1,0 +1,56 @@
+package io.synap.alerting.notification;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * What a channel gets, in the form that Standard Webhooks recommends. Immutable.
+ *
+ * @param id the same at each attempt and for each channel
+ */
+public record AlertNotification(String id, String type, String timestamp, Data data) {
+    static final int ALERTS_MAX = 20;
+
+    /**
+     * @param firing how many alerts have fired, also among those that are not listed
+     * @param alertsOmitted how many are not listed; the history has them
+     */
+    public record Data(
+            String project,
+            String rule,
+            String name,
+            String severity,
+            Map<String, String> labels,
+            int firing,
+            int resolved,
+            List<AlertTransition> alerts,
+            int alertsOmitted,
+            long groupsOmitted) {}
+
+    String subject() {
+        String status = type.substring(type.indexOf('.') + 1).toUpperCase(Locale.ROOT);
+        return AlertMatch.line("[" + status + "] " + data.project() + ": " + data.name());
+    }
+
+    /** For people. Everything from a log is within one indented line. */
+    String text() {
+        StringBuilder text = new StringBuilder(subject()).append("\n\n");
+        text.append("Rule: " + data.rule() + "\nSeverity: " + data.severity() + "\nTime: " + timestamp + "\n");
+        data.labels().forEach((name, value) -> text.append(name + ": " + value + "\n"));
+        for (AlertTransition alert : data.alerts()) {
+            text.append("\n" + alert.status() + ", started at " + Instant.ofEpochMilli(alert.startedMs()) + "\n");
+            text.append("    " + alert.summary() + "\n");
+            alert.labels().forEach((name, value) -> text.append("    " + name + "=" + value + "\n"));
+            text.append(alert.example().isEmpty() ? "" : "    Example: " + alert.example() + "\n");
+        }
+        if (data.alertsOmitted() > 0) {
+            text.append("\n" + data.alertsOmitted() + " further alerts are in the history.\n");
+        }
+        if (data.groupsOmitted() > 0) {
+            text.append("\n" + data.groupsOmitted() + " further groups are above the limit of the rule.\n");
+        }
+        return text.append("\nNotification: " + id + "\n").toString();
+    }
+}

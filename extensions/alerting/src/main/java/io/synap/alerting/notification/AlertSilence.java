@@ -1,0 +1,33 @@
+package io.synap.alerting.notification;
+
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Mutes the alerts with certain labels for some time. Immutable.
+ *
+ * @param matchers an alert must have all these labels; an empty value stands for a missing label
+ */
+public record AlertSilence(
+        String project, String id, Map<String, String> matchers, long startsMs, long endsMs, String comment) {
+    static final MetadataStore.Kind<AlertSilence> KIND = new MetadataStore.Kind<>("silence", AlertSilence.class);
+
+    /** Those of a project that are in force. */
+    public static List<AlertSilence> active(LogProjectStore store, String project) {
+        long now = store.clock().millis();
+        return store.catalogue().list(KIND, project).stream()
+                .filter(silence -> silence.state(now).equals("active"))
+                .toList();
+    }
+
+    String state(long now) {
+        return now >= endsMs ? "ended" : now < startsMs ? "pending" : "active";
+    }
+
+    boolean matches(Map<String, String> labels) {
+        return matchers.entrySet().stream()
+                .allMatch(each -> each.getValue().equals(labels.getOrDefault(each.getKey(), "")));
+    }
+}

@@ -1,0 +1,49 @@
+package io.synap.alerting.notification;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The transitions of one evaluation. Its origin stores it before {@link NotificationDispatcher#publish} gets it, so that it keeps its
+ * id after a crash. Immutable.
+ *
+ * @param groupsOmitted groups for which the condition holds and that are not tracked
+ */
+public record AlertTransitionBatch(
+        String id, long timeMs, AlertOrigin origin, List<AlertTransition> changes, long groupsOmitted) {
+    public static AlertTransitionBatch of(
+            long timeMs, AlertOrigin origin, List<AlertTransition> changes, long groupsOmitted) {
+        return new AlertTransitionBatch(
+                "msg_" + UUID.randomUUID().toString().replace("-", ""), timeMs, origin, changes, groupsOmitted);
+    }
+
+    /** Empty if all changes are suppressed. */
+    public Optional<AlertNotification> notification() {
+        List<AlertTransition> told =
+                changes.stream().filter(change -> change.suppressed() == null).toList();
+        if (told.isEmpty()) {
+            return Optional.empty();
+        }
+        int firing = (int) told.stream()
+                .filter(change -> change.status().equals(AlertStateTracker.FIRING))
+                .count();
+        List<AlertTransition> listed = told.subList(0, Math.min(told.size(), AlertNotification.ALERTS_MAX));
+        return Optional.of(new AlertNotification(
+                id,
+                "alert." + (firing > 0 ? AlertStateTracker.FIRING : AlertStateTracker.RESOLVED),
+                Instant.ofEpochMilli(timeMs).toString(),
+                new AlertNotification.Data(
+                        origin.project(),
+                        origin.id(),
+                        origin.name(),
+                        origin.severity(),
+                        origin.labels(),
+                        firing,
+                        told.size() - firing,
+                        listed,
+                        told.size() - listed.size(),
+                        groupsOmitted)));
+    }
+}

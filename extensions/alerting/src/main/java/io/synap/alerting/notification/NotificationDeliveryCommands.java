@@ -1,0 +1,194 @@
+package io.synap.alerting.notification;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.codec.Codec;
+import io.synap.client.queue.BlockingQueues;
+import io.synap.client.queue.DeadLetterFilter;
+import io.synap.client.queue.DeadLetterPage;
+import io.synap.client.queue.PublishOptions;
+import io.synap.client.queue.StoredMessage;
+import io.synap.protocol.error.ErrorCode;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Tests a channel, and lists, redrives and deletes its dead letters. Thread-safe. */
+final class NotificationDeliveryCommands {
+    /** The request holds a thread that all projects share. */
+    private static final Duration TEST_WAIT = Duration.ofSeconds(2);
+
+    private static final int PAGE_LETTERS = 1000;
+    private static final String DEAD = NotificationChannelCommands.ONE + "/dead-letters";
+
+    private record Letter(long messageId, String reason, String error, int attempts, long diedMs) {
+        static Letter of(StoredMessage message) {
+            StoredMessage.Death death = message.death().orElseThrow();
+            return new Letter(
+                    message.messageId(),
+                    String.valueOf(death.reason()).toLowerCase(Locale.ROOT),
+                    message.lastError().orElse(""),
+                    message.deliveryCount(),
+                    death.last().toEpochMilli());
+        }
+    }
+
+    private static final ListQuerySchema<Letter> FIELDS = ListQuerySchema.<Letter>of(
+                    "message_id", row -> Long.toString(row.messageId()))
+            .text("reason", Letter::reason)
+            .text("error", Letter::error)
+            .time("died_ms", Letter::diedMs)
+            .searching("error")
+            .orderedBy("died_ms", true);
+
+    private static final LogCommand TEST = LogCommand.of(
+                    "logs.test_channel",
+                    ProjectPermission.CONFIGURE,
+                    "Sends a notification to a channel, with one attempt.")
+            .at("POST", NotificationChannelCommands.ONE + "/test")
+            .takes(NotificationChannelCommands.NAMED)
+            .answers("id:string status:string error?:string");
+    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
+                    "logs.list_dead_notifications", ProjectPermission.READ, "Lists what a channel has not delivered.")
+            .at("GET", DEAD)
+            .takes(NotificationChannelCommands.NAMED));
+    private static final LogCommand REDRIVE = LogCommand.of(
+                    "logs.redrive_notifications",
+                    ProjectPermission.CONFIGURE,
+                    "Sends the dead letters of a channel again.")
+            .at("POST", DEAD + "/redrive")
+            .takes(NotificationChannelCommands.NAMED + " message_ids?:array")
+            .answers("count:integer");
+    private static final LogCommand PURGE = LogCommand.of(
+                    "logs.purge_dead_notifications",
+                    ProjectPermission.CONFIGURE,
+                    "Deletes the dead letters of a channel.")
+            .at("DELETE", DEAD)
+            .takes(NotificationChannelCommands.NAMED)
+            .answers("count:integer");
+
+    static final List<LogCommand> COMMANDS = List.of(TEST, LIST, REDRIVE, PURGE);
+
+    private final LogProjectStore store;
+    private final NotificationDispatcher channels;
+    private final BlockingQueues<byte[]> queues;
+
+    NotificationDeliveryCommands(LogProjectStore store, NotificationDispatcher channels) {
+        this.store = store;
+        this.channels = channels;
+        this.queues = store.client().queues(Codec.bytes()).blocking();
+    }
+
+    Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.ofEntries(
+                Map.entry(TEST, request -> test(named(request))),
+                Map.entry(LIST, this::list),
+                Map.entry(REDRIVE, this::redrive),
+                Map.entry(PURGE, request -> {
+                    NotificationChannel channel = named(request);
+                    return changed(channel, queues.deadLetters().purge(channel.queue()));
+                }));
+    }
+
+    private NotificationChannel named(ExtensionRequest request) {
+        NotificationChannel channel = channels.find(request.project(), request.text("id"));
+        channels.restoreQueue(channel.project(), channel.id());
+        return channel;
+    }
+
+    private ExtensionReply test(NotificationChannel channel) throws InterruptedIOException {
+        long now = store.clock().millis();
+        AlertOrigin origin = new AlertOrigin(
+                channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);
+        AlertTransition change = new AlertTransition(
+                AlertStateTracker.FIRING, new TreeMap<>(), 1, "This is a test. No rule has fired.", "", now, null);
+        AlertNotification example = AlertTransitionBatch.of(now, origin, List.of(change), 0)
+                .notification()
+                .orElseThrow();
+        long messageId = queues.publish(
+                        channel.queue(),
+                        SnakeCaseJson.write(
+                                new AlertNotification(example.id(), "alert.test", example.timestamp(), example.data())),
+                        PublishOptions.none().maxDeliveries(1))
+                .messageId();
+        ChannelDeliveryWorker deliveryWorker = channels.deliveryWorker(channel.project(), channel.id());
+        deliveryWorker.wake();
+        Optional<ChannelDeliveryWorker.Attempt> attempt;
+        try {
+            attempt = deliveryWorker.await(messageId, TEST_WAIT);
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        }
+        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode().put("id", example.id());
+        json.put("status", attempt.isEmpty() ? "waiting" : "delivered");
+        attempt.map(ChannelDeliveryWorker.Attempt::error)
+                .ifPresent(error -> json.put("status", "failed").put("error", error));
+        return ExtensionReply.of(json);
+    }
+
+    private Stream<Letter> letters(NotificationChannel channel) {
+        Function<Optional<String>, DeadLetterPage> read =
+                cursor -> queues.deadLetters().list(channel.queue(), DeadLetterFilter.all(), PAGE_LETTERS, cursor);
+        return Stream.iterate(
+                        Optional.of(read.apply(Optional.empty())),
+                        Optional::isPresent,
+                        page -> page.map(DeadLetterPage::cursor)
+                                .filter(Optional::isPresent)
+                                .map(read))
+                .flatMap(page -> page.orElseThrow().letters().stream())
+                .map(Letter::of);
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        NotificationChannel channel = named(request);
+        return FIELDS.answer(request, letters(channel), letter -> {
+            ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(letter);
+            json.put("message_id", Long.toString(letter.messageId()));
+            // Another request can have redriven it.
+            ProjectRooms.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {
+                byte[] body = queues.deadLetters()
+                        .get(channel.queue(), letter.messageId())
+                        .payload();
+                json.set("notification", SnakeCaseJson.read(body, JsonNode.class));
+            });
+            return json;
+        });
+    }
+
+    private ExtensionReply redrive(ExtensionRequest request) {
+        NotificationChannel channel = named(request);
+        Set<String> wanted = Set.copyOf(AlertArgumentParser.texts(request, "message_ids", List.of(), PAGE_LETTERS));
+        List<Long> ids = letters(channel)
+                .map(Letter::messageId)
+                .filter(id -> !request.has("message_ids") || wanted.contains(id.toString()))
+                .sorted()
+                .toList();
+        return changed(
+                channel,
+                ids.isEmpty()
+                        ? 0
+                        : queues.deadLetters().redrive(channel.queue(), ids).done());
+    }
+
+    private ExtensionReply changed(NotificationChannel channel, long count) {
+        channels.deliveryWorker(channel.project(), channel.id()).wake();
+        return ExtensionReply.of(Map.of("count", count));
+    }
+}

@@ -1,0 +1,178 @@
+package io.synap.alerting.notification;
+
+import io.synap.extension.http.OutboundTransport;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.codec.Codec;
+import io.synap.client.queue.BlockingQueues;
+import io.synap.client.queue.Overflow;
+import io.synap.client.queue.PublishOptions;
+import io.synap.client.queue.QueueSettings;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.transport.Durability;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The channels of all projects with their queues. It delivers while this server may write. Thread-safe. */
+public final class NotificationDispatcher {
+    /** Of one queue, and also of its dead letters. */
+    private static final int MESSAGES_MAX = 1000;
+
+    private static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
+
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+    private final NotificationSender sender;
+    private final BlockingQueues<byte[]> queues;
+
+    // Guarded by this.
+    private final Map<String, ChannelDeliveryWorker> deliveryWorkers = new HashMap<>();
+    private boolean started;
+
+    public NotificationDispatcher(LogProjectStore store, OutboundTransport outboundTransport) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        BlockingRooms<byte[]> rooms =
+                store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
+        this.sender = new NotificationSender(
+                rooms::publish, store.settings().notifications(), outboundTransport, store.clock());
+        this.queues = store.client().queues(Codec.bytes()).blocking();
+    }
+
+    public void start() {
+        synchronized (this) {
+            started = true;
+        }
+        // Restoring a queue needs memory, and log analysis must also start without it.
+        wakeLanes();
+    }
+
+    /** Should be called regularly: a queue can have been unavailable, or its project can have been restored. */
+    public void wakeAll() {
+        wakeLanes();
+        catalogue.list(NotificationChannel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
+    }
+
+    private void wakeLanes() {
+        catalogue
+                .list(NotificationChannel.KIND)
+                .forEach(channel ->
+                        deliveryWorker(channel.project(), channel.id()).wake());
+    }
+
+    public synchronized void stop() {
+        started = false;
+        deliveryWorkers.values().forEach(ChannelDeliveryWorker::close);
+        deliveryWorkers.clear();
+    }
+
+    /** The projects that have a channel. */
+    public List<String> projects() {
+        return catalogue.list(NotificationChannel.KIND).stream()
+                .map(NotificationChannel::project)
+                .distinct()
+                .toList();
+    }
+
+    /** @throws SynapException CHANNEL_NOT_FOUND */
+    public void require(String project, String id) {
+        var _ = find(project, id);
+    }
+
+    /**
+     * Writes a report to the history and to the queues of its channels. It can be repeated: a queue drops a notification that it
+     * has had in the last hour, and the history shows each change once.
+     */
+    public void publish(AlertTransitionBatch report) {
+        AlertOrigin origin = report.origin();
+        report.notification().ifPresent(notification -> {
+            // A key keeps a resolved alert behind its firing, also during retries.
+            PublishOptions options = PublishOptions.none().dedupId(report.id()).orderingKey(origin.id());
+            byte[] body = SnakeCaseJson.write(notification);
+            for (String id : origin.channels()) {
+                restoreQueue(origin.project(), id);
+                if (ProjectRooms.unless(
+                        ErrorCode.QUEUE_NOT_FOUND,
+                        () -> queues.publish(NotificationChannel.queue(origin.project(), id), body, options))) {
+                    deliveryWorker(origin.project(), id).wake();
+                }
+            }
+        });
+        AlertHistory.append(store.rooms(origin.project()), report);
+    }
+
+    /** Removes the queues and the history of a project. */
+    public void forget(String project) {
+        catalogue.list(NotificationChannel.KIND, project).forEach(this::remove);
+        AlertHistory.delete(new ProjectRooms(store.client(), project));
+    }
+
+    NotificationChannel find(String project, String id) {
+        return catalogue
+                .find(NotificationChannel.KIND, catalogue.project(project).id(), id)
+                .orElseThrow(() ->
+                        new SynapException(ErrorCode.CHANNEL_NOT_FOUND, "the project has no channel '" + id + "'"));
+    }
+
+    /** @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT */
+    void check(NotificationChannel channel) {
+        sender.check(channel);
+    }
+
+    void save(NotificationChannel channel) {
+        Duration backoff = Duration.ofMillis(channel.backoffMs());
+        queues.create(
+                channel.queue(),
+                QueueSettings.none()
+                        .maxDepth(MESSAGES_MAX)
+                        .overflow(Overflow.DROP_OLDEST)
+                        .deadLettersMax(MESSAGES_MAX)
+                        .deadLetterRetention(Duration.ofDays(14))
+                        .lease(NotificationSender.WAIT_MAX.multipliedBy(2).plusSeconds(5))
+                        .dedupWindow(Duration.ofHours(1))
+                        .maxDeliveries(channel.attemptsMax())
+                        .backoff(backoff, BACKOFF_MAX));
+        catalogue.put(NotificationChannel.KIND, channel.project(), channel.id(), channel);
+    }
+
+    /** Creates the queue of a channel again if a client has deleted it. */
+    void restoreQueue(String project, String id) {
+        if (!ProjectRooms.unless(
+                ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queue(project, id)))) {
+            var _ = catalogue.exclusively(() -> {
+                catalogue.find(NotificationChannel.KIND, project, id).ifPresent(this::save);
+                return true;
+            });
+        }
+    }
+
+    void remove(NotificationChannel channel) {
+        synchronized (this) {
+            Optional.ofNullable(deliveryWorkers.remove(channel.queue())).ifPresent(ChannelDeliveryWorker::close);
+        }
+        // Between the two steps, restoreQueue would create a queue that nothing deletes.
+        var _ = catalogue.exclusively(() -> {
+            ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
+            catalogue.remove(NotificationChannel.KIND, channel.project(), channel.id());
+            return true;
+        });
+    }
+
+    /** A closed one if this server does not deliver. */
+    synchronized ChannelDeliveryWorker deliveryWorker(String project, String id) {
+        if (!started) {
+            ChannelDeliveryWorker idle = new ChannelDeliveryWorker(store, sender, project, id);
+            idle.close();
+            return idle;
+        }
+        return deliveryWorkers.computeIfAbsent(
+                NotificationChannel.queue(project, id), queue -> new ChannelDeliveryWorker(store, sender, project, id));
+    }
+}

@@ -1,0 +1,69 @@
+package io.synap.alerting.rule;
+
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.alerting.notification.AlertArgumentParser;
+import io.synap.alerting.notification.AlertOrigin;
+import io.synap.logs.store.MetadataStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.TreeMap;
+
+/**
+ * A condition and how it notifies, as stored. Immutable.
+ *
+ * @param sinceMs when its trigger was last changed, or it was enabled; what it had counted before is void
+ * @param firstOffset the end of the records at that time
+ */
+record AlertRule(
+        AlertOrigin origin,
+        AlertTrigger trigger,
+        long intervalMs,
+        boolean enabled,
+        long createdMs,
+        long updatedMs,
+        long sinceMs,
+        long firstOffset) {
+    static final MetadataStore.Kind<AlertRule> KIND = new MetadataStore.Kind<>("rule", AlertRule.class);
+
+    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+    private static final int CHANNELS_MAX = 10;
+
+    String id() {
+        return origin.id();
+    }
+
+    /** With the defaults of the type that a request names. */
+    static AlertRule blank(ExtensionRequest request, String id, long now) {
+        AlertTrigger trigger = AlertTrigger.blank(request);
+        AlertOrigin origin =
+                new AlertOrigin(request.project(), id, id, "warning", new TreeMap<>(), List.of(), 0, 300_000);
+        boolean isCheap = trigger.type() != AlertRuleType.ANOMALY && trigger.type() != AlertRuleType.QUERY;
+        return new AlertRule(origin, trigger, isCheap ? 10_000 : 60_000, false, now, now, 0, 0);
+    }
+
+    /** With the settings that a request has. */
+    AlertRule with(ExtensionRequest request, long now, long endOffset) {
+        AlertOrigin changed = new AlertOrigin(
+                origin.project(),
+                id(),
+                AlertArgumentParser.line(request, "name", origin.name()),
+                AlertArgumentParser.choice(
+                        request, "severity", origin.severity(), List.of("info", "warning", "critical")),
+                AlertArgumentParser.labels(request, "labels", origin.labels()),
+                AlertArgumentParser.texts(request, "channels", origin.channels(), CHANNELS_MAX),
+                request.integer("for_ms", origin.forMs(), 0, DAY_MILLIS),
+                request.integer("cooldown_ms", origin.cooldownMs(), 0, 7 * DAY_MILLIS));
+        AlertTrigger next = trigger.with(request);
+        boolean isNew = sinceMs == 0;
+        boolean goesOn = enabled && next.equals(trigger);
+        return new AlertRule(
+                changed,
+                next,
+                request.integer("interval_ms", intervalMs, 1000, 3_600_000),
+                request.has("enabled") ? request.flag("enabled") : enabled || isNew,
+                createdMs,
+                now,
+                goesOn ? sinceMs : Math.max(now, sinceMs + 1),
+                goesOn ? firstOffset : endOffset);
+    }
+}

@@ -1,0 +1,303 @@
+package io.synap.alerting.rule;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.alerting.notification.AlertArgumentParser;
+import io.synap.alerting.notification.AlertStateTracker;
+import io.synap.alerting.notification.NotificationCommands;
+import io.synap.alerting.notification.NotificationDispatcher;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.RoomSettings;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Creates, lists, changes, tries and deletes the rules of a project, and lists their alerts. Thread-safe. */
+final class AlertRuleCommands {
+    private static final int RULES_MAX = 1000;
+    private static final int ALL_RULES_MAX = 5000;
+
+    private static final String ALL = NotificationCommands.ALERTS + "/rules";
+    private static final String ONE = ALL + "/{id}";
+    private static final String NAMED = "project:string id:string";
+    private static final String SETTINGS = " name?:string pattern_id?:string level?:string filters?:object"
+            + " group_by?:array window_ms?:integer threshold?:number sensitivity?:string query?:string operator?:string"
+            + " metric?:string min_count?:integer"
+            + " delay_ms?:integer interval_ms?:integer for_ms?:integer cooldown_ms?:integer severity?:string"
+            + " labels?:object channels?:array enabled?:boolean";
+    private static final String SHOWN = NAMED + " type:string" + SETTINGS + " created_ms:integer updated_ms:integer"
+            + " state:string firing:integer pending:integer groups_max:integer groups_omitted:integer"
+            + " last_evaluation_ms?:integer evaluated_until_ms?:integer last_error?:string";
+
+    private record Row(AlertRule rule, AlertRuleState.Status status, String error, int groupsMax) {
+        String state() {
+            if (!rule.enabled()) {
+                return "disabled";
+            }
+            return Stream.of(AlertStateTracker.FIRING, AlertStateTracker.PENDING)
+                    .filter(each -> status.with(each).findAny().isPresent())
+                    .findFirst()
+                    .orElse(error.isEmpty() ? "ok" : "failing");
+        }
+    }
+
+    private record Active(
+            String rule,
+            String severity,
+            String status,
+            Map<String, String> labels,
+            double value,
+            String summary,
+            String example,
+            long startedMs,
+            @Nullable String suppressed) {}
+
+    private static final ListQuerySchema<Row> FIELDS = ListQuerySchema.<Row>of(
+                    "id", row -> row.rule().id())
+            .text("name", row -> row.rule().origin().name())
+            .text("type", row -> row.rule().trigger().type().text())
+            .text("severity", row -> row.rule().origin().severity())
+            .text("state", Row::state)
+            .text("last_error", Row::error)
+            .time("created_ms", row -> row.rule().createdMs())
+            .searching("id", "name");
+
+    private static final ListQuerySchema<Active> ACTIVE_FIELDS = ListQuerySchema.<Active>of(
+                    "id", row -> row.rule() + row.labels())
+            .text("rule", Active::rule)
+            .text("severity", Active::severity)
+            .text("status", Active::status)
+            .text("summary", Active::summary)
+            .text("suppressed", Active::suppressed)
+            .time("started_ms", Active::startedMs)
+            .attributes((row, name) -> row.labels().getOrDefault(name, ""))
+            .searching("id", "summary")
+            .orderedBy("started_ms", true);
+
+    private static final LogCommand CREATE = LogCommand.of(
+                    "logs.create_alert_rule", ProjectPermission.CONFIGURE, "Creates an alert rule.")
+            .at("POST", ALL)
+            .takes(NAMED + " type:string" + SETTINGS)
+            .answers(SHOWN)
+            .status(201);
+    private static final LogCommand LIST = FIELDS.declare(
+            LogCommand.of("logs.list_alert_rules", ProjectPermission.READ, "Lists the alert rules of a project.")
+                    .at("GET", ALL)
+                    .takes("project:string"));
+    private static final LogCommand GET = LogCommand.of(
+                    "logs.get_alert_rule", ProjectPermission.READ, "Shows an alert rule with its state.")
+            .at("GET", ONE)
+            .takes(NAMED)
+            .answers(SHOWN);
+    private static final LogCommand UPDATE = LogCommand.of(
+                    "logs.update_alert_rule",
+                    ProjectPermission.CONFIGURE,
+                    "Changes those settings of an alert rule that are given.")
+            .at("PUT", ONE)
+            .takes(NAMED + " type?:string" + SETTINGS)
+            .answers(SHOWN);
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_alert_rule",
+                    ProjectPermission.CONFIGURE,
+                    "Deletes an alert rule, and resolves its alerts.")
+            .at("DELETE", ONE)
+            .takes(NAMED)
+            .answers("id:string deleted:boolean");
+    private static final LogCommand TRY = LogCommand.of(
+                    "logs.try_alert_rule",
+                    ProjectPermission.READ,
+                    "Shows what an alert rule would send, and stores nothing.")
+            .at("POST", NotificationCommands.ALERTS + "/dry-run")
+            .takes("project:string id?:string type?:string" + SETTINGS)
+            .answers(AlertDryRun.SHOWN);
+    private static final LogCommand ACTIVE = ACTIVE_FIELDS.declare(
+            LogCommand.of("logs.list_alerts", ProjectPermission.READ, "Lists the alerts that are pending or firing.")
+                    .at("GET", NotificationCommands.ALERTS)
+                    .takes("project:string"));
+
+    static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, TRY, ACTIVE);
+
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+    private final AlertService alerts;
+    private final NotificationDispatcher channels;
+
+    AlertRuleCommands(LogProjectStore store, AlertService alerts, NotificationDispatcher channels) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        this.alerts = alerts;
+        this.channels = channels;
+    }
+
+    Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.ofEntries(
+                Map.entry(CREATE, request -> save(request, () -> unused(request))),
+                Map.entry(LIST, request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json)),
+                Map.entry(GET, request -> show(named(request))),
+                Map.entry(UPDATE, request -> save(request, () -> named(request))),
+                Map.entry(DELETE, this::delete),
+                Map.entry(TRY, this::dryRun),
+                Map.entry(ACTIVE, this::active));
+    }
+
+    private AlertRule named(ExtensionRequest request) {
+        String id = request.text("id");
+        return catalogue
+                .find(AlertRule.KIND, catalogue.project(request.project()).id(), id)
+                .orElseThrow(
+                        () -> new SynapException(ErrorCode.RULE_NOT_FOUND, "the project has no rule '" + id + "'"));
+    }
+
+    private AlertRule unused(ExtensionRequest request) {
+        String id = LogProjectStore.checkId("rule", request.text("id"));
+        AlertArgumentParser.checkFree(catalogue, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
+        return AlertRule.blank(request, id, store.clock().millis());
+    }
+
+    /** It can read all patterns, so it must not hold up the metadata store. */
+    private void checkPattern(ExtensionRequest request) {
+        String pattern = request.text(AlertTrigger.PATTERN_ID, "");
+        if (!pattern.isEmpty()) {
+            var _ = new StoredPatternReader(store.rooms(request.project()))
+                    .details(StoredPatternReader.checkId(pattern));
+        }
+    }
+
+    private AlertRule changed(AlertRule before, ExtensionRequest request) {
+        if (before.trigger().type() == AlertRuleType.PERFORMANCE) {
+            request.caller().requireMetrics();
+        }
+        ProjectRooms rooms = store.rooms(request.project());
+        AlertRule rule = before.with(
+                request,
+                store.clock().millis(),
+                rooms.rooms().info(rooms.records()).nextOffset());
+        rule.origin().channels().forEach(id -> channels.require(request.project(), id));
+        if (!rule.trigger().type().readsRecords()) {
+            var _ = alerts.condition(rule);
+        }
+        return rule;
+    }
+
+    private ExtensionReply save(ExtensionRequest request, Supplier<AlertRule> before) {
+        checkPattern(request);
+        AlertRule saved;
+        try {
+            saved = catalogue.exclusively(() -> {
+                AlertRule rule = changed(before.get(), request);
+                store.client()
+                        .rooms()
+                        .blocking()
+                        .getOrCreate(
+                                AlertRuleState.room(request.project()),
+                                RoomSettings.unchanged().compactByKey(true));
+                catalogue.put(AlertRule.KIND, request.project(), rule.id(), rule);
+                return rule;
+            });
+        } catch (SynapClientException unknown) {
+            // The rule can be stored nevertheless.
+            alerts.changed(request.project());
+            throw unknown;
+        }
+        alerts.changed(request.project());
+        return show(saved);
+    }
+
+    private ExtensionReply delete(ExtensionRequest request) {
+        AlertRule rule = named(request);
+        catalogue.remove(AlertRule.KIND, request.project(), rule.id());
+        alerts.changed(request.project());
+        return ExtensionReply.of(Map.of("id", rule.id(), "deleted", true));
+    }
+
+    private ExtensionReply dryRun(ExtensionRequest request) {
+        checkPattern(request);
+        // With a type the request is a whole rule, as for its creation.
+        AlertRule before = request.has("type") || !request.has("id")
+                ? AlertRule.blank(
+                        request,
+                        LogProjectStore.checkId("rule", request.text("id", "dry-run")),
+                        store.clock().millis())
+                : named(request);
+        int rules = catalogue.list(AlertRule.KIND, request.project()).size();
+        return ExtensionReply.of(AlertDryRun.of(
+                store, alerts, changed(before, request), AlertService.groupsOfRule(alerts.groupsOfProject(), rules)));
+    }
+
+    private ExtensionReply active(ExtensionRequest request) {
+        Stream<Active> all = rows(request.project())
+                .flatMap(row -> row.status().alerts().stream()
+                        .filter(alert -> !alert.status().equals(AlertStateTracker.RESOLVED))
+                        .map(alert -> new Active(
+                                row.rule().id(),
+                                row.rule().origin().severity(),
+                                alert.status(),
+                                alert.finding().labels(),
+                                alert.finding().value(),
+                                alert.finding().summary(),
+                                alert.finding().example(),
+                                alert.startedMs(),
+                                alert.suppressed())));
+        return ACTIVE_FIELDS.answer(request, all, row -> row);
+    }
+
+    private Stream<Row> rows(String project) {
+        List<AlertRule> rules =
+                catalogue.list(AlertRule.KIND, catalogue.project(project).id());
+        return rules.stream().map(rowsOf(project, rules.size()));
+    }
+
+    private Function<AlertRule, Row> rowsOf(String project, int rules) {
+        Map<String, AlertRuleState.Status> statuses = alerts.statuses(project);
+        String error = alerts.error(project);
+        int groupsMax = AlertService.groupsOfRule(alerts.groupsOfProject(), rules);
+        return rule -> {
+            AlertRuleState.Status status = statuses.getOrDefault(rule.id(), AlertRuleState.Status.NONE);
+            return new Row(rule, status, error.isEmpty() ? status.error() : error, groupsMax);
+        };
+    }
+
+    private ExtensionReply show(AlertRule rule) {
+        String project = rule.origin().project();
+        return ExtensionReply.of(json(
+                rowsOf(project, catalogue.list(AlertRule.KIND, project).size()).apply(rule)));
+    }
+
+    private static ObjectNode json(Row row) {
+        AlertRule rule = row.rule();
+        AlertRuleState.Status status = row.status();
+        ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(rule.origin());
+        json.put("type", rule.trigger().type().text())
+                .setAll(SnakeCaseJson.MAPPER
+                        .<ObjectNode>valueToTree(rule.trigger())
+                        .retain(rule.trigger().type().arguments()));
+        json.put("interval_ms", rule.intervalMs())
+                .put("enabled", rule.enabled())
+                .put("created_ms", rule.createdMs())
+                .put("updated_ms", rule.updatedMs())
+                .put("state", row.state())
+                .put("firing", status.with(AlertStateTracker.FIRING).count())
+                .put("pending", status.with(AlertStateTracker.PENDING).count())
+                .put("groups_max", row.groupsMax())
+                .put("groups_omitted", status.groupsOmitted());
+        if (status.evaluatedMs() != 0) {
+            json.put("last_evaluation_ms", status.evaluatedMs()).put("evaluated_until_ms", status.untilMs());
+        }
+        return row.error().isEmpty() ? json : json.put("last_error", row.error());
+    }
+}

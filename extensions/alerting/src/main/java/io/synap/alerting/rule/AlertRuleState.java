@@ -1,0 +1,67 @@
+package io.synap.alerting.rule;
+
+import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertStateTracker;
+import io.synap.alerting.notification.AlertTransitionBatch;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.room.From;
+import io.synap.protocol.error.ErrorCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a rule has counted and decided: one event, so that its position, its alerts and what it must send change together.
+ *
+ * @param origin as it was at the last evaluation, so that a deleted rule can resolve its alerts
+ * @param sinceMs that of the rule for which it has counted
+ * @param offset the next event of the records
+ * @param outbox what may not have reached the queues yet
+ */
+record AlertRuleState(
+        AlertOrigin origin,
+        long sinceMs,
+        long offset,
+        List<RecordAlertCondition.Group> groups,
+        Status status,
+        @Nullable AlertTransitionBatch outbox) {
+
+    /**
+     * What commands show. Immutable.
+     *
+     * @param evaluatedMs 0 before the first evaluation
+     * @param untilMs all lines that were received before this time are evaluated
+     * @param error of the last evaluation; else empty
+     */
+    record Status(
+            List<AlertStateTracker.Alert> alerts, long evaluatedMs, long untilMs, String error, long groupsOmitted) {
+        static final Status NONE = new Status(List.of(), 0, 0, "", 0);
+
+        Stream<AlertStateTracker.Alert> with(String status) {
+            return alerts.stream().filter(alert -> alert.status().equals(status));
+        }
+
+        Set<Map<String, String>> labels(String status) {
+            return with(status).map(alert -> alert.finding().labels()).collect(Collectors.toSet());
+        }
+    }
+
+    /** It is compacted by the id of the rule. */
+    static String room(String project) {
+        return ProjectRooms.PREFIX + "alerts:" + project;
+    }
+
+    /** None if the project has never had a rule. */
+    static void readAll(ProjectRooms rooms, ObjLongConsumer<AlertRuleState> withOffset) {
+        ProjectRooms.unless(
+                ErrorCode.ROOM_NOT_FOUND,
+                () -> rooms.events(room(rooms.project()), From.first())
+                        .forEach(event -> withOffset.accept(
+                                SnakeCaseJson.read(event.value(), AlertRuleState.class), event.offset())));
+    }
+}

@@ -1,0 +1,113 @@
+package io.synap.alerting.rule;
+
+import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads a project's records that the worker has committed at one moment. Confined to one thread, which may wait. */
+final class CommittedRecordReader {
+    private static final Logger LOG = LoggerFactory.getLogger(CommittedRecordReader.class);
+
+    /**
+     * @param millis its receipt, but not in the future: stream ids stand still after the clock was set back
+     * @param firstOfPatterns those of the records with which a pattern has started
+     */
+    record Event(long offset, long millis, List<Found> records, List<Found> firstOfPatterns) {}
+
+    private final LogProjectStore store;
+    private final ProjectRooms rooms;
+    private final boolean isRefusing;
+
+    /** The stream id of the oldest input; null if there is none. */
+    private final @Nullable String waitingId;
+
+    private final RoomInfo records;
+    private long untilMillis;
+
+    CommittedRecordReader(LogProjectStore store, ProjectRooms rooms) {
+        this.store = store;
+        this.rooms = rooms;
+        // In this order: what has left the input is among the records.
+        long now = store.clock().millis();
+        List<RoomEvent<byte[]>> waiting = rooms.rooms()
+                .read(rooms.input(), ReadOptions.from(From.first()).limit(1))
+                .events();
+        boolean hasBacklog = !waiting.isEmpty();
+        waitingId = hasBacklog ? waiting.getFirst().streamId() : null;
+        untilMillis = hasBacklog ? Math.min(now, ProjectRooms.receivedMillis(waiting.getFirst())) : now;
+        isRefusing = hasBacklog && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
+        records = rooms.rooms().info(rooms.records());
+    }
+
+    /** All lines that were received before this time are committed, and {@link #read} has passed them on. */
+    long untilMillis() {
+        return untilMillis;
+    }
+
+    /** Whether the backlog is so large that senders may have been refused. */
+    boolean isRefusing() {
+        return isRefusing;
+    }
+
+    /** The retention has removed the records before it. */
+    long firstOffset() {
+        return records.firstOffset();
+    }
+
+    long endOffset() {
+        return records.nextOffset();
+    }
+
+    /** Emits at least one event if there is one. Returns false if {@code progress} has ended the reading. */
+    boolean read(From from, Consumer<Event> reader, FilteredRecordScan.Progress progress) {
+        LogRecordQuery all = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.MAPPER.createObjectNode());
+        Iterator<RoomEvent<byte[]>> events = rooms.events(rooms.records(), from).iterator();
+        for (boolean isFirst = true; events.hasNext(); isFirst = false) {
+            RoomEvent<byte[]> event = events.next();
+            long received =
+                    Math.min(ProjectRooms.receivedMillis(event), store.clock().millis());
+            if (event.offset() >= endOffset()
+                    || (waitingId != null && !ProjectRooms.isBefore(event.streamId(), waitingId))) {
+                break;
+            }
+            if (!isFirst && !progress.goesOn(0)) {
+                untilMillis = Math.min(untilMillis, received);
+                return false;
+            }
+            reader.accept(decode(all, event, received));
+        }
+        return true;
+    }
+
+    private static Event decode(LogRecordQuery all, RoomEvent<byte[]> event, long millis) {
+        try {
+            List<Found> found = all.matching(event).stream()
+                    .filter(each -> !each.entry().continuation())
+                    .toList();
+            Set<Integer> first = LogRecord.firstOfPatterns(event);
+            return new Event(
+                    event.offset(),
+                    millis,
+                    found,
+                    found.stream().filter(each -> first.contains(each.index())).toList());
+        } catch (RuntimeException unreadable) {
+            LOG.warn("alert rules skip the event {}, because it cannot be read: {}", event.id(), unreadable.toString());
+            return new Event(event.offset(), millis, List.of(), List.of());
+        }
+    }
+}

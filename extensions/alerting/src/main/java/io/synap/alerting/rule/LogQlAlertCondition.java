@@ -1,0 +1,114 @@
+package io.synap.alerting.rule;
+
+import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.query.logql.LabeledLogLine;
+import io.synap.logs.query.logql.LogLineSource;
+import io.synap.logs.query.logql.LogQlQuery;
+import io.synap.logs.query.logql.MetricQueryResult;
+import io.synap.logs.query.logql.MetricSeries;
+import io.synap.logs.query.logql.QueryTimeSteps;
+import io.synap.logs.query.loki.IndexedLineSource;
+import io.synap.alerting.notification.AlertMatch;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** A metric query in LogQL with a threshold; each series is a group. Confined to one thread at a time, which may wait. */
+final class LogQlAlertCondition implements AlertCondition {
+    private static final Duration TIME_MAX = Duration.ofSeconds(5);
+    private static final long NANOS = 1_000_000;
+    private static final int STEPS_MAX = 200;
+
+    /** A search waits so long for the index. */
+    private static final long INDEX_WAIT_MILLIS = 1000;
+
+    /** Any time will do to find out what a query reads. */
+    private static final long PROBE_NANOS = 4_000_000_000_000_000_000L;
+
+    private static final Pattern QUOTED = Pattern.compile("\"(?:\\\\.|[^\"\\\\])*+\"|`[^`]*`");
+
+    private final LogProjectStore store;
+    private final LogIndex index;
+    private final String project;
+    private final AlertTrigger trigger;
+
+    /** Whether too few lines can make it hold. */
+    private final boolean watchesLack;
+
+    private long shortestRangeMillis = Long.MAX_VALUE;
+    private long reachMillis;
+    private boolean hasTimedOut;
+
+    /** @throws SynapException INVALID_ARGUMENT */
+    LogQlAlertCondition(LogProjectStore store, LogIndex index, String project, AlertTrigger trigger) {
+        this.store = store;
+        this.index = index;
+        this.project = project;
+        this.trigger = trigger;
+        boolean holdsWithoutLines = query().metrics(this::probe, QueryTimeSteps.at(PROBE_NANOS)).series().stream()
+                .anyMatch(series -> trigger.holds(series.value(0)));
+        watchesLack = holdsWithoutLines
+                || List.of("lt", "lte", "eq").contains(trigger.operator())
+                || QUOTED.matcher(trigger.query()).replaceAll("").contains("<");
+    }
+
+    /** It is not kept, because its regular expressions can take megabytes, and a server has thousands of rules. */
+    private LogQlQuery query() {
+        return LogQlQuery.parse(trigger.query());
+    }
+
+    private boolean probe(LogLineSource.Scan scan, LogLineSource.Order order, Predicate<LabeledLogLine> reader) {
+        shortestRangeMillis = Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS));
+        reachMillis = Math.max(reachMillis, Math.ceilDiv(PROBE_NANOS - scan.fromNanos(), NANOS));
+        return true;
+    }
+
+    @Override
+    public Optional<Outcome> evaluate(EvaluationContext moment) {
+        if (index.awaitedLag(project).millis() > trigger.delayMs() + INDEX_WAIT_MILLIS) {
+            return Optional.empty();
+        }
+        long end = moment.millis() - trigger.delayMs();
+        IndexedLineSource lines = new IndexedLineSource(store, index, project, TIME_MAX);
+        long start = System.nanoTime();
+        MetricQueryResult result = query().metrics(
+                        lines, steps(end, watchesLack || hasTimedOut ? 0 : moment.millis() - moment.lastMillis()));
+        hasTimedOut = System.nanoTime() - start > TIME_MAX.toNanos();
+        if (result.isPartial()) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, String.join(" ", lines.warnings()));
+        }
+        List<AlertMatch> findings = new ArrayList<>();
+        for (MetricSeries series : result.series()) {
+            SortedMap<String, String> labels = AlertMatch.bounded(series.labels());
+            if (!watchesLack || moment.trustsLack(labels, end - reachMillis)) {
+                IntStream.range(0, result.steps().count())
+                        .filter(step -> series.has(step) && trigger.holds(series.value(step)))
+                        .max()
+                        .ifPresent(step -> findings.add(finding(labels, series.value(step))));
+            }
+        }
+        return Optional.of(Outcome.limited(findings, moment));
+    }
+
+    /** Their ranges cover the time since the last evaluation, so that a burst between two evaluations counts. */
+    private QueryTimeSteps steps(long endMillis, long spanMillis) {
+        long step = Math.max(1, Math.min(spanMillis, shortestRangeMillis));
+        long count = Math.clamp(Math.ceilDiv(spanMillis, step), 1, STEPS_MAX);
+        return QueryTimeSteps.of((endMillis - (count - 1) * step) * NANOS, endMillis * NANOS, step * NANOS);
+    }
+
+    private AlertMatch finding(SortedMap<String, String> labels, double value) {
+        String summary = "the query gives " + AlertCondition.number(value) + " (" + trigger.operator() + " "
+                + AlertCondition.number(trigger.threshold()) + ")";
+        // JSON has no infinity.
+        return new AlertMatch(labels, Math.clamp(value, -Double.MAX_VALUE, Double.MAX_VALUE), summary, "");
+    }
+}

@@ -1,0 +1,91 @@
+package io.synap.alerting.notification;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.WebhookSignature;
+import io.synap.client.room.NewEvent;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Test;
+
+/** The guard of webhooks, with a resolver and a client that open no socket. */
+class NotificationSenderTest {
+    private static final class FakeOutside implements OutboundTransport {
+        final List<String> connected = new ArrayList<>();
+        List<String> addresses = List.of();
+
+        @Override
+        public CompletableFuture<List<InetAddress>> resolve(String host) {
+            return CompletableFuture.completedFuture(
+                    addresses.stream().map(InetAddress::ofLiteral).toList());
+        }
+
+        @Override
+        public CompletableFuture<Integer> post(URI url, InetAddress address, Map<String, String> headers, byte[] body) {
+            connected.add(address.getHostAddress());
+            return CompletableFuture.completedFuture(200);
+        }
+
+        @Override
+        public CompletableFuture<?> send(
+                String method, URI url, InetAddress address, Map<String, String> headers, byte[] body, Receiver to) {
+            throw new AssertionError();
+        }
+
+        @Override
+        public CompletableFuture<?> mail(String id, List<String> to, String subject, String text) {
+            throw new AssertionError();
+        }
+    }
+
+    private final FakeOutside outside = new FakeOutside();
+
+    private void send(String url, String... allowed) throws IOException, InterruptedException {
+        NotificationChannel channel = new NotificationChannel(
+                "p", "c", NotificationChannel.WEBHOOK, "", url, WebhookSignature.newSecret(), List.of(), 1, 100, 0);
+        BiConsumer<String, NewEvent<byte[]>> none = (room, event) -> {
+            throw new AssertionError();
+        };
+        new NotificationSender(
+                        none, new NotificationSettings(List.of(allowed), List.of(), false), outside, Clock.systemUTC())
+                .send(channel, "{\"id\":\"msg_1\"}".getBytes(UTF_8));
+    }
+
+    @Test
+    void hostOrPortThatIsNotAllowedIsRefusedAtEachAttempt() {
+        outside.addresses = List.of("192.0.2.7");
+
+        assertThatThrownBy(() -> send("https://hooks.example/")).hasMessageContaining("does not have the host");
+        assertThatThrownBy(() -> send("https://hooks.example:8443/", "hooks.example:443"))
+                .hasMessageContaining("does not have the host");
+        assertThat(outside.connected).isEmpty();
+    }
+
+    @Test
+    void nameThatResolvesToASpecialAddressIsRefused() {
+        for (String address : List.of("127.0.0.1", "169.254.7.7", "::1", "::ffff:127.0.0.1", "fe80::7")) {
+            outside.addresses = List.of(address);
+            assertThatThrownBy(() -> send("https://hooks.example/", "hooks.example"))
+                    .hasMessageContaining("special address");
+        }
+        assertThat(outside.connected).isEmpty();
+    }
+
+    @Test
+    void connectionGoesToTheAddressThatWasChecked() throws IOException, InterruptedException {
+        outside.addresses = List.of("127.0.0.1", "192.0.2.7");
+        send("https://hooks.example/", "hooks.example");
+
+        assertThat(outside.connected).containsExactly("192.0.2.7");
+    }
+}

@@ -1,0 +1,167 @@
+package io.synap.monitoring.geo;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.parse.CharScanner;
+import io.synap.extension.http.GeoLocation;
+import io.synap.extension.text.SnakeCaseJson;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Parses locations from headers, services and databases. Stateless. */
+public final class GeoLocationParser {
+    /** The names of its headers. App Engine has both coordinates in one. */
+    private record Platform(String country, String region, String city, String lat, String lon) {}
+
+    private static final String NETLIFY = "x-nf-geo";
+
+    /** A proxy in front of a platform is the client that the platform sees, so the proxies come first. */
+    private static final List<Platform> PLATFORMS = List.of(
+            new Platform("cf-ipcountry", "cf-region", "cf-ipcity", "cf-iplatitude", "cf-iplongitude"),
+            new Platform(
+                    "cloudfront-viewer-country",
+                    "cloudfront-viewer-country-region",
+                    "cloudfront-viewer-city",
+                    "cloudfront-viewer-latitude",
+                    "cloudfront-viewer-longitude"),
+            new Platform(
+                    "x-vercel-ip-country",
+                    "x-vercel-ip-country-region",
+                    "x-vercel-ip-city",
+                    "x-vercel-ip-latitude",
+                    "x-vercel-ip-longitude"),
+            new Platform(
+                    "x-appengine-country",
+                    "x-appengine-region",
+                    "x-appengine-city",
+                    "x-appengine-citylatlong",
+                    "x-appengine-citylatlong"));
+
+    /** No platform has reported a location unless the request has one of these headers. */
+    public static final List<String> HEADERS = Stream.concat(
+                    PLATFORMS.stream().map(Platform::country), Stream.of(NETLIFY))
+            .toList();
+
+    private static final int NAME_CHARS_MAX = 100;
+    private static final Pattern COUNTRY = Pattern.compile("[A-Z]{2}");
+    private static final Pattern DEGREES = Pattern.compile("-?\\d{1,3}(\\.\\d{1,30})?");
+
+    /** Platforms send these for a client whose country they do not know. */
+    private static final Set<String> UNKNOWN = Set.of("XX", "ZZ");
+
+    private GeoLocationParser() {}
+
+    /** {@link GeoLocation#NONE} without a country. Other parts are left out if they are invalid. */
+    public static GeoLocation of(
+            String country, String region, String city, String lat, String lon, GeoLocation.Source source) {
+        String code = country.strip().toUpperCase(Locale.ROOT);
+        if (!COUNTRY.matcher(code).matches() || UNKNOWN.contains(code)) {
+            return GeoLocation.NONE;
+        }
+        double north = degrees(lat);
+        double east = degrees(lon);
+        // App Engine sends 0,0 for a client whose city it does not know.
+        boolean isPoint = Math.abs(north) <= 90 && Math.abs(east) <= 180 && (north != 0 || east != 0);
+        return new GeoLocation(
+                code, name(region), name(city), isPoint ? north : Double.NaN, isPoint ? east : Double.NaN, source);
+    }
+
+    /**
+     * By the headers of a platform, else by the configured one.
+     *
+     * @param headers gives the value for a name in lower case; empty if there is none
+     * @param configured empty for none
+     */
+    public static GeoLocation ofHeaders(UnaryOperator<String> headers, String configured) {
+        GeoLocation place = ofPlatform(headers);
+        return place.isKnown() || configured.isEmpty()
+                ? place
+                : of(headers.apply(configured), "", "", "", "", GeoLocation.Source.HEADER);
+    }
+
+    private static GeoLocation ofPlatform(UnaryOperator<String> headers) {
+        for (Platform each : PLATFORMS) {
+            String country = headers.apply(each.country());
+            GeoLocation place = country.isEmpty()
+                    ? GeoLocation.NONE
+                    : of(
+                            country,
+                            decoded(headers.apply(each.region())),
+                            decoded(headers.apply(each.city())),
+                            headers.apply(each.lat()).split(",", -1)[0],
+                            List.of(headers.apply(each.lon()).split(",", -1)).getLast(),
+                            GeoLocation.Source.PLATFORM);
+            if (place.isKnown()) {
+                return place;
+            }
+        }
+        return headers.apply(NETLIFY).isEmpty()
+                ? GeoLocation.NONE
+                : ofNetlify(headers.apply(NETLIFY).strip());
+    }
+
+    /** JSON, usually in Base64. */
+    private static GeoLocation ofNetlify(String value) {
+        try {
+            byte[] json = value.startsWith("{")
+                    ? value.getBytes(StandardCharsets.UTF_8)
+                    : Base64.getDecoder().decode(value);
+            return ofJson(SnakeCaseJson.MAPPER.readTree(json), GeoLocation.Source.PLATFORM);
+        } catch (IOException | IllegalArgumentException invalid) {
+            return GeoLocation.NONE;
+        }
+    }
+
+    /** Reads the layouts of GeoLite2 and DB-IP, the flat ones of other databases, and that of Netlify. */
+    static GeoLocation ofJson(JsonNode place, GeoLocation.Source source) {
+        return of(
+                first(place, "/country/iso_code", "/country/code", "/country_code", "/country"),
+                first(
+                        place,
+                        "/subdivisions/0/iso_code",
+                        "/subdivisions/0/names/en",
+                        "/subdivision/code",
+                        "/state1",
+                        "/region"),
+                first(place, "/city/names/en", "/city"),
+                first(place, "/location/latitude", "/latitude"),
+                first(place, "/location/longitude", "/longitude"),
+                source);
+    }
+
+    private static String first(JsonNode place, String... paths) {
+        return Stream.of(paths)
+                .map(path -> place.at(path).asText(""))
+                .filter(text -> !text.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    /** Some platforms escape names as in URLs. Others send UTF-8, which servers read as ISO 8859-1. */
+    private static String decoded(String name) {
+        try {
+            if (name.indexOf('%') >= 0) {
+                return URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
+            }
+        } catch (IllegalArgumentException notEscaped) {
+            return name;
+        }
+        String utf8 = new String(name.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+        return utf8.indexOf('\ufffd') < 0 && name.chars().allMatch(each -> each < 256) ? utf8 : name;
+    }
+
+    private static String name(String text) {
+        return text.equals("?") ? "" : CharScanner.cut(text.strip(), NAME_CHARS_MAX);
+    }
+
+    private static double degrees(String text) {
+        return DEGREES.matcher(text.strip()).matches() ? Double.parseDouble(text) : Double.NaN;
+    }
+}

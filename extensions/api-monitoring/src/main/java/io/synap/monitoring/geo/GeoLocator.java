@@ -1,0 +1,126 @@
+package io.synap.monitoring.geo;
+
+import com.maxmind.db.CHMCache;
+import com.maxmind.db.Reader;
+import io.synap.extension.http.GeoLocation;
+import io.synap.extension.text.SnakeCaseJson;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Geolocates a request: by a platform's header, else by the configured one, else by its IP address. Thread-safe. */
+public final class GeoLocator {
+    private static final Logger LOG = LoggerFactory.getLogger(GeoLocator.class);
+
+    /** The cache starts again when it has this many addresses. */
+    private static final int CACHED_MAX = 10_000;
+
+    /** Some proxies name a client with its port. */
+    private static final Pattern WITH_PORT = Pattern.compile("([\\d.]+):\\d+|\\[(.+)]:\\d+");
+
+    private record Database(Reader reader, Map<String, GeoLocation> cache) {}
+
+    private final String header;
+    private final String fileName;
+    private volatile @Nullable Database database;
+
+    /** What the file looked like when it was read last. Guarded by this. */
+    private String stamp = "";
+
+    /**
+     * Reads nothing yet.
+     *
+     * @param header the configured one, in lower case; empty for none, as {@code fileName}
+     */
+    public GeoLocator(String header, String fileName) {
+        this.header = header;
+        this.fileName = fileName;
+    }
+
+    /** Call it before each batch. It reads the file if that has changed; if it is unreadable, the earlier content stays in use. */
+    public synchronized void refresh() {
+        if (fileName.isEmpty()) {
+            return;
+        }
+        String before = stamp;
+        try {
+            stamp = "missing";
+            Path file = Path.of(fileName);
+            BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+            stamp = found.fileKey() + " " + found.size() + " " + found.lastModifiedTime();
+            if (!stamp.equals(before)) {
+                database = new Database(open(file), new ConcurrentHashMap<>());
+            }
+        } catch (IOException | RuntimeException unreadable) {
+            if (!stamp.equals(before)) {
+                LOG.warn("monitor.geo_file cannot be read: {}", unreadable.toString());
+            }
+        }
+    }
+
+    /** It maps a copy, because a mapped file must not be overwritten. The mapping ends when the reader is collected. */
+    private static Reader open(Path file) throws IOException {
+        Path copy = Files.createTempFile("synap-", ".mmdb");
+        try {
+            try (OutputStream out = Files.newOutputStream(copy)) {
+                Files.copy(file, out);
+            }
+            return new Reader(copy.toFile(), Reader.FileMode.MEMORY_MAPPED, new CHMCache(512));
+        } finally {
+            Files.delete(copy);
+        }
+    }
+
+    /** @param headers gives the value for a name in lower case; empty if there is none */
+    public GeoLocation locate(UnaryOperator<String> headers, String ip) {
+        GeoLocation place = GeoLocationParser.ofHeaders(headers, header);
+        return place.isKnown() ? place : locate(ip);
+    }
+
+    /** A text that is no IP address has no location; it is never resolved as a name. */
+    public GeoLocation locate(String ip) {
+        Database present = database;
+        if (present == null || ip.isEmpty()) {
+            return GeoLocation.NONE;
+        }
+        GeoLocation place = present.cache().get(ip);
+        if (place == null) {
+            place = find(present.reader(), ip);
+            if (present.cache().size() >= CACHED_MAX) {
+                present.cache().clear();
+            }
+            present.cache().put(ip, place);
+        }
+        return place;
+    }
+
+    private static GeoLocation find(Reader reader, String ip) {
+        Matcher alone = WITH_PORT.matcher(ip);
+        try {
+            InetAddress address =
+                    InetAddress.ofLiteral(alone.matches() ? alone.group(alone.group(1) == null ? 2 : 1) : ip);
+            // The reader would take the start of the address for one of IPv4.
+            boolean isCovered =
+                    address instanceof Inet4Address || reader.getMetadata().ipVersion() == 6;
+            Map<?, ?> found = isCovered ? reader.get(address, Map.class) : null;
+            return found == null
+                    ? GeoLocation.NONE
+                    : GeoLocationParser.ofJson(SnakeCaseJson.MAPPER.valueToTree(found), GeoLocation.Source.IP);
+        } catch (IOException | RuntimeException failed) {
+            LOG.debug("an address is invalid, or its entry in monitor.geo_file is damaged", failed);
+            return GeoLocation.NONE;
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package io.synap.monitoring.ingest;
+
+import io.synap.logs.ingest.shipper.OtlpLogsProtocol;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.monitoring.geo.GeoLocator;
+import io.synap.logs.parse.CharScanner;
+import io.synap.monitoring.request.EndpointNormalizer;
+import io.synap.extension.http.GeoLocation;
+import io.synap.extension.http.HttpRequestRecord;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** The fields of a record as a service has sent them, and the rules that all protocols share. Confined to one thread. */
+final class RawRequestRecord {
+    private static final int TEXT_CHARS_MAX = 128;
+    private static final Pattern METHOD = Pattern.compile("[A-Za-z_-]{1,20}");
+    private static final Duration DURATION_MAX = Duration.ofDays(1);
+    private static final Duration AGE_MAX = Duration.ofDays(30);
+    private static final Duration AHEAD_MAX = Duration.ofMinutes(10);
+    private static final long BYTES_MAX = 1L << 40;
+
+    /** By the names of a batch; a text that is not known is missing or empty. */
+    final Map<String, String> texts = new HashMap<>();
+
+    /** By names in lower case. */
+    Map<String, String> headers = Map.of();
+
+    GeoLocation geo = GeoLocation.NONE;
+
+    // NaN if it was not sent.
+    double timeMillis = Double.NaN;
+    double durationMillis = Double.NaN;
+    double status = Double.NaN;
+    double requestBytes;
+    double responseBytes;
+
+    /** @throws SynapException INVALID_ARGUMENT */
+    HttpRequestRecord toRecord(long nowMillis, GeoLocator geography) {
+        String method = text("method");
+        require(METHOD.matcher(method).matches(), "method must be a word such as GET");
+        String target = texts.getOrDefault("path", "");
+        String path = EndpointNormalizer.path(target);
+        require(!target.isEmpty() && (path.startsWith("/") || path.equals("*")), "path must start with /");
+        require(
+                status >= 100 && status <= 599 && status == Math.rint(status),
+                "status must be an integer from 100 to 599");
+        require(
+                durationMillis >= 0 && durationMillis <= DURATION_MAX.toMillis(),
+                "duration_ms must be a number from 0 to one day");
+        long start = (long) (Double.isNaN(timeMillis) ? nowMillis - durationMillis : timeMillis);
+        require(
+                start >= nowMillis - AGE_MAX.toMillis() && start <= nowMillis + AHEAD_MAX.toMillis(),
+                "time_ms must be milliseconds since 1970, at most 30 days before and 10 minutes after the server's"
+                        + " time");
+        String ip = text("ip");
+        return new HttpRequestRecord(
+                start,
+                Math.round(durationMillis * 1000),
+                (int) status,
+                method.toUpperCase(Locale.ROOT),
+                EndpointNormalizer.of(texts.getOrDefault("endpoint", ""), path),
+                path,
+                text("service"),
+                bytes(requestBytes),
+                bytes(responseBytes),
+                text("id"),
+                text("correlation_id"),
+                text("causation_id"),
+                hexId("trace_id"),
+                hexId("span_id"),
+                hexId("parent_span_id"),
+                text("user"),
+                text("version"),
+                text("stage"),
+                ip,
+                geo.isKnown() ? geo : geography.locate(name -> headers.getOrDefault(name, ""), ip));
+    }
+
+    private String text(String name) {
+        return CharScanner.cut(texts.getOrDefault(name, ""), TEXT_CHARS_MAX);
+    }
+
+    /** An id of zeros is no id. */
+    private String hexId(String name) {
+        String id = text(name);
+        return id.isEmpty() ? id : OtlpLogsProtocol.id(id.toLowerCase(Locale.ROOT));
+    }
+
+    /** Servlets have -1 for a size that is not known. */
+    private static long bytes(double size) {
+        require(size >= -1 && size <= BYTES_MAX, "request_bytes and response_bytes must be from 0 to 2^40");
+        return Math.max(0, (long) size);
+    }
+
+    private static void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw ExtensionRequest.invalid(otherwise);
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.synap.monitoring.ingest;
+
+import io.synap.logs.ingest.shipper.IngestHeapBudget;
+import io.synap.logs.ingest.shipper.LogIngestBatch;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.monitoring.request.HttpCapture;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.monitoring.request.RequestBatchEncoder;
+import io.synap.monitoring.request.RequestRecordStore;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.redaction.RedactionSettings;
+import io.synap.client.room.NewEvent;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The records of one batch. They are stored atomically. Confined to one thread. */
+final class RequestIngestBatch {
+    private static final int RECORDS_MAX = 100_000;
+    private static final int REASONS_MAX = 10;
+
+    /** Spares most texts the search: a secret of a known form is longer than these parts, or has other characters. */
+    private static final Pattern PLAIN = Pattern.compile("(?:(?:[0-9a-f-]++|[a-z]++|[\\w.@-]{0,13}+)(?:/|\\z))*+");
+
+    private final IngestHeapBudget.Reservation heap;
+    private final RedactionSettings secrets;
+    private final List<NewEvent<byte[]>> events = new ArrayList<>();
+    private final List<HttpCapture.Captured> captures = new ArrayList<>();
+    private final List<LogIngestBatch.Reason> reasons = new ArrayList<>();
+    private RequestBatchEncoder batch = new RequestBatchEncoder();
+    private long accepted;
+    private long rejected;
+    private long read;
+
+    /** @param errors why the first records were rejected */
+    record Receipt(long accepted, long rejected, List<LogIngestBatch.Reason> errors) {}
+
+    RequestIngestBatch(IngestHeapBudget.Reservation heap, RedactionSettings ofLogs) {
+        this.heap = heap;
+        this.secrets = new RedactionSettings(false, ofLogs.patterns());
+    }
+
+    /** Runs the reader of one record, which adds it or skips it. The record is rejected if the reader finds it invalid. */
+    void read(Runnable reader) {
+        if (read++ == RECORDS_MAX) {
+            throw new SynapException(
+                    ErrorCode.BODY_TOO_LARGE,
+                    "the request has too many records; send at most " + RECORDS_MAX + " at a time");
+        }
+        try {
+            reader.run();
+        } catch (SynapException failed) {
+            if (failed.code() != ErrorCode.MALFORMED && failed.code() != ErrorCode.INVALID_ARGUMENT) {
+                throw failed;
+            }
+            if (rejected++ < REASONS_MAX) {
+                reasons.add(new LogIngestBatch.Reason(read - 1, String.valueOf(failed.getMessage())));
+            }
+        }
+    }
+
+    void add(HttpRequestRecord record, @Nullable HttpCapture capture) {
+        batch.add(redacted(record));
+        accepted++;
+        if (batch.isFull()) {
+            endBatch();
+        }
+        if (capture != null) {
+            heap.take(2L * (record.path().length() + record.endpoint().length()));
+            captures.add(new HttpCapture.Captured(record, capture));
+        }
+    }
+
+    /** A template such as {@code /reset/{token:.+}} looks like a secret, so it is searched only if the path has one. */
+    private HttpRequestRecord redacted(HttpRequestRecord record) {
+        String path = redacted(record.path());
+        String endpoint = path.equals(record.path()) ? record.endpoint() : redacted(record.endpoint());
+        return record.with(endpoint, path, redacted(record.user()), record.geo());
+    }
+
+    private String redacted(String text) {
+        if (secrets.patterns().isEmpty() && PLAIN.matcher(text).matches()) {
+            return text;
+        }
+        TextRedactor redaction = new TextRedactor(secrets);
+        String shown = redaction.apply(text);
+        return redaction.counts().isEmpty() ? text : shown;
+    }
+
+    /** Takes heap for a capture. */
+    void take(long bytes) {
+        heap.take(bytes);
+    }
+
+    private void endBatch() {
+        // The command that appends the batches copies them.
+        heap.take(2L * batch.bytes());
+        events.add(batch.toEvent());
+        batch = new RequestBatchEncoder();
+    }
+
+    /** Returns when the records are on disk. */
+    Receipt commit(LogProjectStore store, String project, String protocol, HttpCapture.Sink sink) {
+        if (batch.count() > 0) {
+            endBatch();
+        }
+        new RequestRecordStore(store, project).appendBatches(events, true);
+        store.counters().requests.received(protocol, accepted);
+        store.counters().requests.rejected.add(rejected);
+        if (!captures.isEmpty()) {
+            sink.accept(project, captures);
+        }
+        return new Receipt(accepted, rejected, reasons);
+    }
+}

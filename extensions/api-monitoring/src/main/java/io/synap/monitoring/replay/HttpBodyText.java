@@ -1,0 +1,117 @@
+package io.synap.monitoring.replay;
+
+import io.synap.logs.parse.CharScanner;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.InflaterInputStream;
+
+/**
+ * The start of a body as text that can be searched for secrets. Immutable.
+ *
+ * @param text empty if the body is binary
+ */
+record HttpBodyText(String text, boolean truncated, boolean binary) {
+    /** Stands for a part of a multipart body that is no text. */
+    static final String BINARY = "[binary]";
+
+    private static final Pattern BINARY_TYPE =
+            Pattern.compile("(?i)^[^;]*(?:protobuf|grpc|msgpack|cbor|avro|thrift|octet-stream|pdf)");
+    private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0e-\\x1a\\x1c-\\x1f\\x{FFFD}]");
+    private static final Pattern ENCODED_PART =
+            Pattern.compile("(?im)^content-(?:transfer-)?encoding: *(?:base64|quoted-printable|gzip)");
+    private static final Pattern EMPTY_LINE = Pattern.compile("\n\r?\n");
+    private static final Pattern PART_TYPE = Pattern.compile("(?im)^content-type: *(.*)");
+    private static final Pattern BOUNDARY = Pattern.compile("(?i)^multipart/.*?boundary=\"?([^\";]{1,200})");
+
+    /** A part of a multipart body. Its head has the line of the boundary and the empty line. */
+    record Part(String head, String content, String end) {
+        String type() {
+            Matcher type = PART_TYPE.matcher(head);
+            return type.find() ? type.group(1) : "";
+        }
+    }
+
+    /** Decompresses gzip and deflate, whatever the headers say, and never more than the limit. */
+    static HttpBodyText of(byte[] sent, boolean truncated, String contentType, int bytesMax) {
+        ByteArrayOutputStream plain = new ByteArrayOutputStream();
+        boolean isCut = truncated;
+        try (InputStream in = open(sent)) {
+            byte[] chunk = new byte[4096];
+            for (int count = 0; count >= 0 && plain.size() <= bytesMax; count = in.read(chunk)) {
+                plain.write(chunk, 0, count);
+            }
+        } catch (IOException damaged) {
+            isCut = true;
+        }
+        isCut |= plain.size() > bytesMax;
+        String bytes = CharScanner.cut(plain.toString(StandardCharsets.ISO_8859_1), bytesMax);
+        List<Part> parts = parts(bytes, contentType);
+        StringBuilder text = new StringBuilder();
+        for (Part part : parts) {
+            boolean isEncoded = ENCODED_PART.matcher(part.head()).find();
+            text.append(new String(part.head().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8))
+                    .append(
+                            isEncoded
+                                    ? BINARY
+                                    : decode(part.content(), part.type(), isCut).orElse(BINARY))
+                    .append(part.end());
+        }
+        Optional<String> decoded = parts.isEmpty() ? decode(bytes, contentType, isCut) : Optional.of(text.toString());
+        return new HttpBodyText(decoded.orElse(""), isCut, decoded.isEmpty());
+    }
+
+    private static InputStream open(byte[] sent) throws IOException {
+        int magic = sent.length < 2 ? 0 : ByteBuffer.wrap(sent).getChar();
+        InputStream in = new ByteArrayInputStream(sent);
+        return switch (magic) {
+            case 0x1f8b -> new GZIPInputStream(in);
+            case 0x7801, 0x789c, 0x78da -> new InflaterInputStream(in);
+            default -> in;
+        };
+    }
+
+    /** @param bytes one character for each */
+    private static Optional<String> decode(String bytes, String contentType, boolean isCut) {
+        CharBuffer text = CharBuffer.allocate(bytes.length());
+        boolean isInvalid = StandardCharsets.UTF_8
+                .newDecoder()
+                .decode(StandardCharsets.ISO_8859_1.encode(bytes), text, !isCut)
+                .isError();
+        boolean isBinary = isInvalid
+                || CONTROL.matcher(text.flip()).find()
+                || (!bytes.isEmpty() && BINARY_TYPE.matcher(contentType).find());
+        return isBinary ? Optional.empty() : Optional.of(text.toString());
+    }
+
+    /** Empty unless the body is multipart. The parts together are the whole body, also if that is cut. */
+    static List<Part> parts(String body, String contentType) {
+        Matcher boundary = BOUNDARY.matcher(contentType);
+        // A sender may have left out the header.
+        String first = body.startsWith("--") ? body.lines().findFirst().orElse("") : "";
+        String delimiter = boundary.find() ? "--" + boundary.group(1).strip() : first;
+        boolean hasParts = delimiter.length() > 2
+                && delimiter.length() < 256
+                && body.contains(delimiter)
+                && body.toLowerCase(Locale.ROOT).contains("\ncontent-");
+        List<Part> parts = new ArrayList<>();
+        for (String part : hasParts ? body.split("(?<=\n)(?=" + Pattern.quote(delimiter) + ")", -1) : new String[0]) {
+            Matcher empty = EMPTY_LINE.matcher(part);
+            int start = part.startsWith(delimiter) && empty.find() ? empty.end() : 0;
+            int end = Math.max(start, part.length() - (part.endsWith("\r\n") ? 2 : part.endsWith("\n") ? 1 : 0));
+            parts.add(new Part(part.substring(0, start), part.substring(start, end), part.substring(end)));
+        }
+        return parts;
+    }
+}

@@ -1,0 +1,113 @@
+package io.synap.monitoring.replay;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.analysis.anomaly.FullScanRunner;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * A project's request snapshot settings. Immutable.
+ *
+ * @param rules the first that matches a request decides; without rules all captures are kept
+ * @param target of a replay that names none; empty for none
+ * @param ignore paths in JSON that no comparison looks at
+ */
+record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore) {
+    static final MetadataStore.Kind<RequestCapturePolicy> KIND =
+            new MetadataStore.Kind<>("replay", RequestCapturePolicy.class);
+    static final RequestCapturePolicy DEFAULT = new RequestCapturePolicy(List.of(), "", List.of());
+
+    private static final int ITEMS_MAX = 50;
+    private static final List<String> RULE_FIELDS = List.of("method", "path", "status", "duration_ms_min", "sample");
+    private static final Pattern METHODS = Pattern.compile("(?:[A-Z-]{1,20}(?:,[A-Z-]{1,20}){0,9})?");
+    private static final Pattern STATUSES = Pattern.compile("(?:[1-5](?:\\d\\d|xx)(?:,[1-5](?:\\d\\d|xx)){0,19})?");
+
+    /**
+     * @param method such as {@code POST,PUT}; empty for all
+     * @param status such as {@code 404,5xx}; empty for all
+     * @param sample the share of the matching requests that is kept
+     */
+    record Rule(String method, String path, String status, long durationMsMin, double sample) {
+        private boolean matches(HttpRequestRecord record) {
+            return (method.isEmpty() || ("," + method + ",").contains("," + record.method() + ","))
+                    && (status.isEmpty()
+                            || status.contains(Integer.toString(record.status()))
+                            || status.contains(record.status() / 100 + "xx"))
+                    && record.durationMillis() >= durationMsMin
+                    && new PathGlob(path).matches(record.path());
+        }
+    }
+
+    static RequestCapturePolicy of(LogProjectStore store, String project) {
+        return store.catalogue().find(KIND, project, "").orElse(DEFAULT);
+    }
+
+    /** @param chance a random number from 0 to below 1 */
+    boolean chooses(HttpRequestRecord record, double chance) {
+        return rules.stream()
+                .filter(rule -> rule.matches(record))
+                .findFirst()
+                .map(rule -> chance < rule.sample())
+                .orElse(rules.isEmpty());
+    }
+
+    /** With the settings that the request has. */
+    RequestCapturePolicy changed(ExtensionRequest request) {
+        return new RequestCapturePolicy(
+                request.has("rules") ? rules(request) : rules,
+                request.text("target", target),
+                request.has("ignore") ? ignored(request) : ignore);
+    }
+
+    /** The argument {@code ignore}. */
+    static List<String> ignored(ExtensionRequest request) {
+        return FullScanRunner.texts(request, "ignore", ITEMS_MAX).stream()
+                .map(text -> PathGlob.of("a path to ignore", text).text())
+                .toList();
+    }
+
+    private static List<Rule> rules(ExtensionRequest request) {
+        JsonNode given = request.arguments().path("rules");
+        if (!given.isArray() || given.size() > ITEMS_MAX || !given.valueStream().allMatch(JsonNode::isObject)) {
+            throw ExtensionRequest.invalid("rules must be an array of at most " + ITEMS_MAX + " objects");
+        }
+        return given.valueStream()
+                .map(each -> rule(new ExtensionRequest(
+                        (ObjectNode) each, Map.of(), request.body(), request.caller(), request.heap())))
+                .toList();
+    }
+
+    private static Rule rule(ExtensionRequest given) {
+        given.arguments().forEachEntry((name, _) -> {
+            if (!RULE_FIELDS.contains(name)) {
+                throw ExtensionRequest.invalid("a rule has only the fields " + String.join(", ", RULE_FIELDS));
+            }
+        });
+        String method = given.text("method", "").replace(" ", "").toUpperCase(Locale.ROOT);
+        if (!METHODS.matcher(method).matches()) {
+            throw ExtensionRequest.invalid("method must be such as POST or POST,PUT");
+        }
+        String status = given.has("status") ? given.arguments().get("status").toString() : "";
+        status = status.replaceAll("[\" ]", "").toLowerCase(Locale.ROOT);
+        if (!STATUSES.matcher(status).matches()) {
+            throw ExtensionRequest.invalid("status must be such as 404, 5xx or 404,5xx");
+        }
+        JsonNode sample = given.arguments().path("sample");
+        if (given.has("sample") && !(sample.isNumber() && sample.asDouble() >= 0 && sample.asDouble() <= 1)) {
+            throw ExtensionRequest.invalid("sample must be a number from 0 to 1");
+        }
+        return new Rule(
+                method,
+                PathGlob.of("path", given.text("path", "/**")).text(),
+                status,
+                given.integer("duration_ms_min", 0, 0, Integer.MAX_VALUE),
+                sample.asDouble(1));
+    }
+}

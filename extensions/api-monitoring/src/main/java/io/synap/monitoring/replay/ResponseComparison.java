@@ -1,0 +1,234 @@
+package io.synap.monitoring.replay;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.synap.logs.parse.CharScanner;
+import io.synap.extension.text.SnakeCaseJson;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares two responses. The structure is the status, the media type, and the paths in JSON with their types. All elements of an
+ * array have one path there, so their number and order are matters of value. Confined to one thread.
+ */
+final class ResponseComparison {
+    private static final int DIFFERENCES_MAX = 100;
+    private static final int VALUE_CHARS_MAX = 200;
+    private static final ObjectReader READER = SnakeCaseJson.MAPPER
+            .reader()
+            .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+            .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+    private final List<PathGlob> ignored;
+    private final Pattern placeholder;
+    private final ObjectNode result = SnakeCaseJson.MAPPER.createObjectNode();
+
+    /** Where the structure differs. Values are not compared there. */
+    private final Set<String> reported = new HashSet<>();
+
+    private boolean isSameStructure = true;
+    private boolean isSameValues = true;
+    private int omitted;
+
+    private ResponseComparison(List<String> ignored, Pattern placeholder) {
+        this.ignored = ignored.stream().map(PathGlob::new).toList();
+        this.placeholder = placeholder;
+    }
+
+    /** @param placeholder finds what is redacted */
+    static ObjectNode of(
+            int recordedStatus,
+            RedactedHttpMessage recorded,
+            int status,
+            RedactedHttpMessage replayed,
+            List<String> ignored,
+            Pattern placeholder) {
+        ResponseComparison comparison = new ResponseComparison(ignored, placeholder);
+        ObjectNode result = comparison.result.put("same_structure", true).put("same_values", true);
+        result.putObject("status").put("recorded", recordedStatus).put("replayed", status);
+        result.putObject("content_type").put("recorded", recorded.mediaType()).put("replayed", replayed.mediaType());
+        List.of("added", "removed", "type_changed", "changed").forEach(result::putArray);
+        String body = comparison.bodies(recorded, replayed);
+        // A sender may have left out the headers.
+        boolean isSameType =
+                recorded.mediaType().isEmpty() || recorded.mediaType().equals(replayed.mediaType());
+        return result.put("same_structure", comparison.isSameStructure && isSameType && recordedStatus == status)
+                .put("same_values", comparison.isSameValues)
+                .put("compared_as", body)
+                .put("differences_omitted", comparison.omitted);
+    }
+
+    private String bodies(RedactedHttpMessage recorded, RedactedHttpMessage replayed) {
+        if (recorded.truncated() || replayed.truncated() || recorded.binary() || replayed.binary()) {
+            boolean isBinary = recorded.binary() || replayed.binary();
+            isSameValues = false;
+            // The structure of a cut body is unknown.
+            isSameStructure = isBinary;
+            return isBinary ? "binary" : "truncated";
+        }
+        JsonNode before = parse(recorded.body());
+        JsonNode after = parse(replayed.body());
+        if (before.isMissingNode() != after.isMissingNode()) {
+            structural("type_changed", "")
+                    .put("recorded", before.isMissingNode() ? "text" : types(List.of(before)))
+                    .put("replayed", after.isMissingNode() ? "text" : types(List.of(after)));
+            return "text";
+        }
+        if (before.isMissingNode()) {
+            values("", "", TextNode.valueOf(recorded.body()), TextNode.valueOf(replayed.body()));
+            return "text";
+        }
+        structure("", List.of(before), List.of(after));
+        values("", "", before, after);
+        return "json";
+    }
+
+    /** A missing node if the text is not JSON. */
+    private static JsonNode parse(String text) {
+        try (JsonParser parser = JsonRedactor.FACTORY.createParser(text)) {
+            JsonNode tree = READER.readTree(parser);
+            return tree == null ? MissingNode.getInstance() : tree;
+        } catch (IOException | NumberFormatException other) {
+            return MissingNode.getInstance();
+        }
+    }
+
+    /** The lists have all values at this path. */
+    private void structure(String path, List<JsonNode> before, List<JsonNode> after) {
+        if (isIgnored(path)) {
+            return;
+        }
+        if (before.isEmpty() || after.isEmpty()) {
+            structural(before.isEmpty() ? "added" : "removed", path)
+                    .put(before.isEmpty() ? "replayed" : "recorded", types(before.isEmpty() ? after : before));
+            return;
+        }
+        if (!types(before).equals(types(after))) {
+            structural("type_changed", path).put("recorded", types(before)).put("replayed", types(after));
+        }
+        if (before.stream().anyMatch(JsonNode::isObject) && after.stream().anyMatch(JsonNode::isObject)) {
+            Map<String, List<JsonNode>> fieldsBefore = fields(before);
+            Map<String, List<JsonNode>> fieldsAfter = fields(after);
+            for (String name : union(fieldsBefore.keySet().stream(), fieldsAfter.keySet().stream())) {
+                structure(
+                        below(path, name),
+                        fieldsBefore.getOrDefault(name, List.of()),
+                        fieldsAfter.getOrDefault(name, List.of()));
+            }
+        }
+        // An empty array says nothing about its elements.
+        List<JsonNode> elementsBefore = elements(before);
+        List<JsonNode> elementsAfter = elements(after);
+        if (!elementsBefore.isEmpty() && !elementsAfter.isEmpty()) {
+            structure(below(path, "*"), elementsBefore, elementsAfter);
+        }
+    }
+
+    /** @param shape the path with stars for the indexes */
+    private void values(String path, String shape, JsonNode before, JsonNode after) {
+        if (before.equals(after) || isIgnored(path)) {
+            return;
+        }
+        if (before.isObject() && after.isObject()) {
+            for (String name : union(
+                    before.propertyStream().map(Map.Entry::getKey),
+                    after.propertyStream().map(Map.Entry::getKey))) {
+                values(below(path, name), below(shape, name), before.path(name), after.path(name));
+            }
+        } else if (before.isArray() && after.isArray()) {
+            for (int i = 0; i < Math.max(before.size(), after.size()); i++) {
+                values(below(path, Integer.toString(i)), below(shape, "*"), before.path(i), after.path(i));
+            }
+        } else if (!(before.getNodeType() != after.getNodeType() && reported.contains(shape))
+                && !isSame(before, after)) {
+            isSameValues = false;
+            difference("changed", path).put("recorded", shown(before)).put("replayed", shown(after));
+        }
+    }
+
+    /** A redacted value is not known, so it equals any other. */
+    private boolean isSame(JsonNode before, JsonNode after) {
+        if (before.isNumber() && after.isNumber()) {
+            return before.decimalValue().compareTo(after.decimalValue()) == 0;
+        }
+        if (!before.isTextual() || !after.isTextual()) {
+            return false;
+        }
+        String one = placeholder.matcher(before.asText()).replaceAll("[secret]");
+        String other = placeholder.matcher(after.asText()).replaceAll("[secret]");
+        return one.equals(other) || one.equals("[secret]") || other.equals("[secret]");
+    }
+
+    private ObjectNode structural(String list, String path) {
+        isSameStructure = false;
+        reported.add(path);
+        return difference(list, path);
+    }
+
+    private ObjectNode difference(String list, String path) {
+        ArrayNode all = result.withArrayProperty(list);
+        if (all.size() == DIFFERENCES_MAX) {
+            omitted++;
+            return result.objectNode();
+        }
+        return all.addObject().put("path", path);
+    }
+
+    private boolean isIgnored(String path) {
+        return ignored.stream().anyMatch(pattern -> pattern.matches(path));
+    }
+
+    private static String below(String path, String name) {
+        return CharScanner.abridge(
+                path + "/" + name.replace("~", "~0").replace("/", "~1"), HttpRedactor.PLACE_CHARS_MAX);
+    }
+
+    /** As JSON; null if the value is absent. */
+    private static @Nullable String shown(JsonNode value) {
+        return value.isMissingNode() ? null : CharScanner.abridge(value.toString(), VALUE_CHARS_MAX);
+    }
+
+    private static String types(List<JsonNode> values) {
+        return values.stream()
+                .map(value -> value.getNodeType().name().toLowerCase(Locale.ROOT))
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining("|"));
+    }
+
+    private static Map<String, List<JsonNode>> fields(List<JsonNode> values) {
+        Map<String, List<JsonNode>> fields = new LinkedHashMap<>();
+        values.forEach(value -> value.forEachEntry((name, field) ->
+                fields.computeIfAbsent(name, _ -> new ArrayList<>()).add(field)));
+        return fields;
+    }
+
+    private static List<JsonNode> elements(List<JsonNode> values) {
+        return values.stream()
+                .filter(JsonNode::isArray)
+                .flatMap(JsonNode::valueStream)
+                .toList();
+    }
+
+    private static List<String> union(Stream<String> some, Stream<String> others) {
+        return Stream.concat(some, others).distinct().toList();
+    }
+}

@@ -1,0 +1,102 @@
+package io.synap.monitoring.request;
+
+import io.synap.extension.http.HttpRequestRecord;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.query.records.LogRecordPager;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/** Lists request records. Thread-safe. */
+public final class RequestRecordCommands {
+    private record Found(String project, int index, HttpRequestRecord record, Predicate<Found> filter)
+            implements LogRecordPager.Row {
+        @Override
+        public boolean matches() {
+            return filter.test(this);
+        }
+
+        @Override
+        public ObjectNode json() {
+            return record.json().put("project", project);
+        }
+
+        @Override
+        public long chars() {
+            return record.path().length();
+        }
+    }
+
+    private static final ListQuerySchema<Found> FIELDS = ListQuerySchema.of("project", Found::project)
+            .time("time_ms", row -> row.record.timeMillis())
+            .text("method", row -> row.record.method())
+            .text("endpoint", row -> row.record.endpoint())
+            .text("path", row -> row.record.path())
+            .integer("status", row -> (long) row.record.status())
+            .decimal("duration_ms", row -> row.record.durationMillis())
+            .integer("request_bytes", row -> row.record.requestBytes())
+            .integer("response_bytes", row -> row.record.responseBytes())
+            .text("service", row -> row.record.service())
+            .text("id", row -> row.record.id())
+            .text("correlation_id", row -> row.record.correlationId())
+            .text("causation_id", row -> row.record.causationId())
+            .text("trace_id", row -> row.record.traceId())
+            .text("span_id", row -> row.record.spanId())
+            .text("user", row -> row.record.user())
+            .text("version", row -> row.record.version())
+            .text("stage", row -> row.record.stage())
+            .text("ip", row -> row.record.ip())
+            .text("country", row -> row.record.geo().country())
+            .text("city", row -> row.record.geo().city())
+            .text("geo_source", row -> row.record.geo().source().text())
+            .searching("method", "endpoint", "path", "service", "user", "id");
+
+    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
+                    "monitor.list_requests", ProjectPermission.READ, "Lists the records of requests, the newest first.")
+            .at("GET", "/api/v1/monitor/requests")
+            .takes("project?:string from?:any to?:any count?:boolean"));
+
+    public static final List<LogCommand> COMMANDS = List.of(LIST);
+
+    private final LogProjectStore store;
+
+    public RequestRecordCommands(LogProjectStore store) {
+        this.store = store;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(LIST, this::list);
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        request.checkRange();
+        long from = request.time("from", Long.MIN_VALUE);
+        long to = request.time("to", Long.MAX_VALUE);
+        Predicate<Found> filter = FIELDS.filter(request.arguments())
+                .and(row -> row.record.timeMillis() >= from && row.record.timeMillis() < to);
+        List<String> projects = request.has("project")
+                ? List.of(store.catalogue().project(request.project()).id())
+                : store.catalogue()
+                        .presentProjects()
+                        .filter(id -> request.caller().may(ProjectPermission.READ, id))
+                        .toList();
+        return new LogRecordPager(store, request, ProjectRooms.REQUESTS, project -> event -> {
+                    List<HttpRequestRecord> records = RequestBatchEncoder.canOverlap(event, from, to)
+                            ? RequestBatchDecoder.records(event)
+                            : List.of();
+                    return IntStream.range(0, records.size())
+                            .mapToObj(i -> new Found(project, i, records.get(i), filter))
+                            .toList();
+                })
+                .answer(projects);
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.monitoring.trace;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.query.index.LogIndex;
+import io.synap.jobs.JobRun;
+import io.synap.jobs.JobService;
+import io.synap.monitoring.replay.RequestSnapshotStore;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The command that shows a trace. Thread-safe. */
+public final class TraceCommands {
+    /** How many further ids a search follows. */
+    static final int IDS_MAX = 16;
+
+    private static final int SEARCHES_MAX = 2;
+    private static final int WAIT_SECONDS_MAX = 30;
+
+    private static final LogCommand GET = LogCommand.of(
+                    "trace.get",
+                    ProjectPermission.READ,
+                    "Shows the events, messages, jobs, requests and logs of a chain as a tree.")
+            .at("GET", "/api/v1/trace/{correlation_id}")
+            .takes("correlation_id:string project?:string from?:any to?:any limit?:integer timeout_ms?:integer")
+            .answers("correlation_id:string ids:array count:integer nodes:array incomplete:array")
+            .with(LogCommand.Trait.SLOW);
+
+    public static final List<LogCommand> COMMANDS = List.of(GET);
+
+    private final LogProjectStore store;
+    private final LogIndex index;
+    private final RequestSnapshotStore snapshots;
+    private final JobService jobs;
+    /** Each search has pages of events and its tree on the heap. */
+    private final Semaphore searches = new Semaphore(SEARCHES_MAX, true);
+
+    public TraceCommands(LogProjectStore store, LogIndex index, RequestSnapshotStore snapshots, JobService jobs) {
+        this.store = store;
+        this.index = index;
+        this.snapshots = snapshots;
+        this.jobs = jobs;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(GET, this::get);
+    }
+
+    private ExtensionReply get(ExtensionRequest request) {
+        String id = request.text("correlation_id");
+        if (id.isEmpty() || id.length() > TraceNode.TEXT_CHARS_MAX) {
+            throw ExtensionRequest.invalid(
+                    "correlation_id must have 1 to " + TraceNode.TEXT_CHARS_MAX + " characters");
+        }
+        TraceSearchState chain = new TraceSearchState(request, projects(request));
+        try {
+            if (!searches.tryAcquire(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+                throw new SynapException(ErrorCode.TOO_MANY_REQUESTS, "too many traces at once; retry later");
+            }
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        }
+        try {
+            return ExtensionReply.of(trace(id, chain));
+        } finally {
+            searches.release();
+        }
+    }
+
+    private List<String> projects(ExtensionRequest request) {
+        return request.has("project")
+                ? List.of(store.catalogue().project(request.project()).id())
+                : store.catalogue()
+                        .presentProjects()
+                        .filter(project -> request.caller().may(ProjectPermission.READ, project))
+                        .toList();
+    }
+
+    /** A second round looks for the other correlation ids and trace ids of what the first has found. */
+    private ObjectNode trace(String id, TraceSearchState chain) {
+        Set<String> ids = new LinkedHashSet<>(List.of(id));
+        if (id.matches("[\\dA-Fa-f]{32}")) {
+            // Trace ids are stored in lower case.
+            ids.add(id.toLowerCase(Locale.ROOT));
+        }
+        search(chain, ids);
+        List<String> others = chain.nodes().stream()
+                .flatMap(node -> Stream.of(node.correlationId, node.traceId))
+                .filter(other -> !other.isEmpty() && !ids.contains(other))
+                .distinct()
+                .toList();
+        if (others.size() > IDS_MAX) {
+            chain.gaps.add(new TraceSearchState.Gap("ids", "limit"));
+        }
+        if (!others.isEmpty()) {
+            Set<String> further = new LinkedHashSet<>(others.subList(0, Math.min(others.size(), IDS_MAX)));
+            search(chain, further);
+            ids.addAll(further);
+        }
+        chain.nodes(TraceNode.Kind.REQUEST).stream()
+                .collect(Collectors.groupingBy(node -> node.json.get("project").asText()))
+                .forEach((project, requests) -> TraceRequestScan.addSnapshots(snapshots, project, requests));
+
+        ObjectNode answer = SnakeCaseJson.MAPPER.createObjectNode().put("correlation_id", id);
+        ids.forEach(answer.putArray("ids")::add);
+        answer.put("count", chain.nodes().size()).set("nodes", new TraceTreeBuilder(chain).roots());
+        return answer.set("incomplete", SnakeCaseJson.MAPPER.valueToTree(chain.gaps));
+    }
+
+    private void search(TraceSearchState chain, Set<String> ids) {
+        chain.run(
+                TraceNode.Kind.REQUEST,
+                chain.projects.stream().map(project -> new TraceRequestScan(store, chain, project, ids)));
+        chain.run(TraceNode.Kind.EVENT, ids.stream().map(id -> new TraceEventScan(store.client(), chain, id)));
+        ids.forEach(id -> jobs.correlated(id, chain.caller).forEach(run -> chain.add(node(run))));
+        Deque<TraceSearchState.Scan> queues = new ArrayDeque<>();
+        queues.add(new TraceQueueScan(store.client(), chain, ids, queues));
+        chain.run(TraceNode.Kind.MESSAGE, queues);
+        Map<String, Set<String>> values = TraceLogScan.valuesOf(chain, ids);
+        chain.run(
+                TraceNode.Kind.LOG,
+                chain.projects.stream().map(project -> new TraceLogScan(index, chain, project, values)));
+    }
+
+    private static TraceNode node(JobRun run) {
+        JobRun.State state = run.state();
+        TraceNode node = new TraceNode(TraceNode.Kind.JOB, run.id(), run.id(), run.createdMs(), run.type())
+                .status(state.status(), List.of("failed", "dead").contains(state.status()))
+                .text("type", run.type())
+                .text("error", state.error())
+                .correlation(run.correlationId())
+                .cause(run.causationId());
+        node.json.put("attempts", state.attempts());
+        if (state.endedMs() > 0) {
+            node.json.put("duration_ms", Math.max(0, state.endedMs() - run.createdMs()));
+        }
+        return node;
+    }
+}

@@ -1,0 +1,101 @@
+package io.synap.monitoring.trace;
+
+import io.synap.extension.http.Traceparent;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.parse.CharScanner;
+import io.synap.extension.text.SnakeCaseJson;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** One event, message, job, request or log record of a trace. Confined to one thread. */
+final class TraceNode {
+    static final int TEXT_CHARS_MAX = 256;
+
+    /** In the order in which nodes of the same time are shown. */
+    enum Kind {
+        REQUEST,
+        EVENT,
+        JOB,
+        MESSAGE,
+        LOG;
+
+        String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** A node names its parent by an id, or by a span. {@code link} says which field has it. */
+    record Reference(String link, String name) {}
+
+    final Kind kind;
+    /** Equal for the same thing, if it is found twice. */
+    final String key;
+
+    final long timeMillis;
+    final ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
+    /** By these other nodes can name it. */
+    final List<String> names = new ArrayList<>();
+    /** The first one that exists is its parent. */
+    final List<Reference> parents = new ArrayList<>();
+
+    String correlationId = "";
+    String traceId = "";
+
+    TraceNode(Kind kind, String key, String id, long timeMillis, String summary) {
+        this.kind = kind;
+        this.key = kind.text() + " " + key;
+        this.timeMillis = timeMillis;
+        json.put("kind", kind.text()).put("time_ms", timeMillis).put("failed", false);
+        json.put("summary", CharScanner.abridge(summary, TEXT_CHARS_MAX));
+        if (!id.isEmpty()) {
+            json.put("id", id);
+            names.add(id);
+        }
+    }
+
+    /** Leaves out an empty text. */
+    TraceNode text(String field, String value) {
+        if (!value.isEmpty()) {
+            json.put(field, CharScanner.abridge(value, TEXT_CHARS_MAX));
+        }
+        return this;
+    }
+
+    TraceNode status(String status, boolean failed) {
+        json.put("failed", failed);
+        return text("status", status);
+    }
+
+    TraceNode correlation(String id) {
+        correlationId = CharScanner.abridge(id, TEXT_CHARS_MAX);
+        return text("correlation_id", id);
+    }
+
+    TraceNode cause(String id) {
+        return text("causation_id", id).below("causation", id);
+    }
+
+    TraceNode below(String link, String name) {
+        if (!name.isEmpty()) {
+            parents.add(new Reference(link, CharScanner.cut(name, 4 * TEXT_CHARS_MAX)));
+        }
+        return this;
+    }
+
+    /** It belongs to a trace, and has happened within this span. */
+    TraceNode within(String trace, String span) {
+        traceId = trace;
+        return text("trace_id", trace).below("span", span.isEmpty() ? "" : spanName(trace, span));
+    }
+
+    /** The same from a header of W3C, which may be wrong or empty. */
+    TraceNode within(String traceparent) {
+        Traceparent sent = Traceparent.of(traceparent);
+        return sent.isValid() ? within(sent.traceId(), sent.parentId()) : this;
+    }
+
+    static String spanName(String trace, String span) {
+        return "span " + trace + " " + span;
+    }
+}

@@ -1,0 +1,113 @@
+package io.synap.monitoring.trace;
+
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** What one search has found so far, and its limits. Confined to one thread. */
+final class TraceSearchState {
+    /** A source that was cut short. */
+    record Gap(String source, String reason) {}
+
+    /** Reads one page of a room, a queue or a project. */
+    interface Scan {
+        /** Returns whether there is more. */
+        boolean next();
+    }
+
+    final ExtensionRequest.Caller caller;
+    /** Those that the caller may read. */
+    final List<String> projects;
+
+    final long fromMillis;
+    final long toMillis;
+    final Set<Gap> gaps = new LinkedHashSet<>();
+
+    private final int limit;
+    private final Duration time;
+    private final Map<String, TraceNode> nodes = new LinkedHashMap<>();
+    private final Map<TraceNode.Kind, Integer> counts = new EnumMap<>(TraceNode.Kind.class);
+    private long deadlineNanos;
+
+    TraceSearchState(ExtensionRequest request, List<String> projects) {
+        request.checkRange();
+        this.caller = request.caller();
+        this.projects = projects;
+        fromMillis = request.time("from", Long.MIN_VALUE);
+        toMillis = request.time("to", Long.MAX_VALUE);
+        limit = (int) request.integer("limit", 200, 1, 1000);
+        time = Duration.ofMillis(request.integer("timeout_ms", 2000, 1, 30_000));
+    }
+
+    /** Only what the caller may read gets here, so nothing else counts for a limit. Returns whether there is space for more. */
+    boolean add(TraceNode node) {
+        if (node.timeMillis < fromMillis || node.timeMillis >= toMillis || nodes.containsKey(node.key)) {
+            return true;
+        }
+        if (counts.merge(node.kind, 1, Integer::sum) > limit) {
+            cut(node.kind, "limit");
+            return false;
+        }
+        nodes.put(node.key, node);
+        return true;
+    }
+
+    Collection<TraceNode> nodes() {
+        return nodes.values();
+    }
+
+    List<TraceNode> nodes(TraceNode.Kind kind) {
+        return nodes.values().stream().filter(node -> node.kind == kind).toList();
+    }
+
+    void cut(TraceNode.Kind kind, String reason) {
+        gaps.add(new Gap(kind.text() + "s", reason));
+    }
+
+    /** The time that is left for the present source. */
+    Duration left() {
+        return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
+    }
+
+    /** Runs scans in turn, so that a large one does not take the time of all. A scan may add further ones. */
+    void run(TraceNode.Kind kind, Deque<Scan> scans) {
+        deadlineNanos = System.nanoTime() + time.toNanos();
+        while (!scans.isEmpty() && counts.getOrDefault(kind, 0) <= limit && !caller.isGone()) {
+            if (left().isZero()) {
+                cut(kind, "time");
+                return;
+            }
+            Scan scan = scans.remove();
+            try {
+                if (scan.next()) {
+                    scans.add(scan);
+                }
+            } catch (SynapClientException failed) {
+                if (isElsewhere(failed)) {
+                    cut(kind, "other_group");
+                } else if (!failed.is(ErrorCode.QUEUE_NOT_FOUND) && !failed.is(ErrorCode.ROOM_NOT_FOUND)) {
+                    throw failed;
+                }
+            }
+        }
+    }
+
+    void run(TraceNode.Kind kind, Stream<Scan> scans) {
+        run(kind, new ArrayDeque<>(scans.toList()));
+    }
+
+    static boolean isElsewhere(SynapClientException failed) {
+        return failed.is(ErrorCode.MOVED) || failed.is(ErrorCode.SHARD_MOVING);
+    }
+}

@@ -1,0 +1,94 @@
+package io.synap.monitoring.window;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ExtensionRequest;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A query's time range, in whole minutes. Its methods throw INVALID_ARGUMENT. Immutable.
+ *
+ * @param finest the finest level that is still kept at its start
+ */
+record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
+    static final String ARGUMENTS = "project?:string startDate?:any endDate?:any";
+
+    /** The year 10000. */
+    private static final long END_MILLIS = 253_402_300_800_000L;
+
+    private static final long SIZE_MILLIS_MAX = 366 * RollupResolution.DAY.millis;
+    private static final Pattern SIZE = Pattern.compile("(\\d{1,11})([smhd]?)");
+    private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
+
+    /** @param lengthMillis without {@code startDate} */
+    static QueryTimeRange of(ExtensionRequest request, long nowMillis, long lengthMillis) {
+        long to = time(request, "endDate", nowMillis + 1);
+        long from = time(request, "startDate", Math.max(0, RollupResolution.MINUTE.ceiling(to) - lengthMillis));
+        if (from >= to) {
+            throw ExtensionRequest.invalid("startDate must be before endDate, which is the present by default");
+        }
+        return new QueryTimeRange(
+                RollupResolution.MINUTE.floor(from), RollupResolution.MINUTE.ceiling(to), RollupResolution.MINUTE);
+    }
+
+    /** All time, unless the request has bounds. */
+    static QueryTimeRange ofList(ExtensionRequest request) {
+        return of(request, END_MILLIS - 1, END_MILLIS);
+    }
+
+    private static long time(ExtensionRequest request, String name, long otherwise) {
+        String text = request.arguments().path(name).asText();
+        long millis = DATE.matcher(text).matches()
+                ? ListQuerySchema.millis(name, text + "T00:00:00Z")
+                : request.time(name, otherwise);
+        if (millis < 0 || millis > END_MILLIS) {
+            throw ExtensionRequest.invalid(name + " must be in the years 1970 to 9999");
+        }
+        return millis;
+    }
+
+    /** The argument {@code windowSize} in milliseconds; 0 if the request does not have it. */
+    static long size(ExtensionRequest request) {
+        if (!request.has("windowSize")) {
+            return 0;
+        }
+        Matcher parts = SIZE.matcher(request.arguments().path("windowSize").asText());
+        long number = parts.matches() ? Long.parseLong(parts.group(1)) : 0;
+        long millis = number == 0
+                ? 0
+                : number
+                        * switch (parts.group(2)) {
+                            case "d" -> RollupResolution.DAY.millis;
+                            case "h" -> RollupResolution.HOUR.millis;
+                            case "m" -> RollupResolution.MINUTE.millis;
+                            case "s" -> 1000;
+                            default -> number % RollupResolution.MINUTE.millis == 0 ? 1 : 1000;
+                        };
+        if (millis == 0 || millis % RollupResolution.MINUTE.millis != 0 || millis > SIZE_MILLIS_MAX) {
+            throw ExtensionRequest.invalid(
+                    "windowSize must be whole minutes up to 366 days, such as 60 (seconds), 5m, 1h or 1d");
+        }
+        return millis;
+    }
+
+    /** Moves each end at which the finer windows are no longer kept to the next bound of the coarser ones. */
+    QueryTimeRange widened(RollupQuery reading, RollupResolution coarsest) {
+        QueryTimeRange range = this;
+        for (RollupResolution level = RollupResolution.MINUTE; level != coarsest; level = level.coarser()) {
+            long kept = reading.keptFromMillis(level);
+            RollupResolution next = level.coarser();
+            if (range.fromMillis < kept) {
+                long to = next.floor(range.toMillis) < kept ? next.ceiling(range.toMillis) : range.toMillis;
+                range = new QueryTimeRange(next.floor(range.fromMillis), to, next);
+            }
+        }
+        return range;
+    }
+
+    ObjectNode writeTo(ObjectNode metadata, boolean isPartial) {
+        return metadata.put("startDate", EndpointMetricsRow.time(fromMillis))
+                .put("endDate", EndpointMetricsRow.time(toMillis))
+                .put("partial", isPartial);
+    }
+}

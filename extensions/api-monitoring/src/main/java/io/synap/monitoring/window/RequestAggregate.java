@@ -1,0 +1,118 @@
+package io.synap.monitoring.window;
+
+import io.synap.logs.analysis.duration.DurationHistogram;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.store.Varints;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** An aggregate of requests. Merging two gives the aggregate of all their requests. Confined to one thread. */
+final class RequestAggregate {
+    /** The objectives for the 95th and the 99th percentile. */
+    private static final long FAST_MICROS = 200_000;
+
+    private static final long TOLERABLE_MICROS = 500_000;
+
+    private static final int FIXED_BYTES = 500;
+    private static final int COUNTRY_BYTES = 120;
+
+    private final DurationHistogram durations = new DurationHistogram();
+    private final Map<String, long[]> countries = new HashMap<>();
+    private long errors;
+    private long clientErrors;
+
+    /** A fast request has two, a tolerable one has one. */
+    private long points;
+
+    private long requestBytes;
+    private long responseBytes;
+
+    void add(HttpRequestRecord record) {
+        durations.add(record.durationMillis());
+        errors += record.status() >= 500 ? 1 : 0;
+        clientErrors += record.status() / 100 == 4 ? 1 : 0;
+        points += record.durationMicros() <= FAST_MICROS ? 2 : record.durationMicros() <= TOLERABLE_MICROS ? 1 : 0;
+        requestBytes = sum(requestBytes, record.requestBytes());
+        responseBytes = sum(responseBytes, record.responseBytes());
+        add(record.geo().country(), 1);
+    }
+
+    /** Adds what {@link #encode} has returned. */
+    RequestAggregate add(byte[] encoded) {
+        return add(encoded, true);
+    }
+
+    /** @param withCountries they can take more heap than all the rest */
+    RequestAggregate add(byte[] encoded, boolean withCountries) {
+        ByteBuffer in = ByteBuffer.wrap(encoded);
+        errors += Varints.number(in);
+        clientErrors += Varints.number(in);
+        points += Varints.number(in);
+        requestBytes = sum(requestBytes, Varints.number(in));
+        responseBytes = sum(responseBytes, Varints.number(in));
+        for (long left = Varints.number(in); left > 0; left--) {
+            String country = Varints.text(in);
+            long count = Varints.number(in);
+            if (withCountries) {
+                add(country, count);
+            }
+        }
+        durations.merge(in);
+        return this;
+    }
+
+    private void add(String country, long count) {
+        countries.computeIfAbsent(country, _ -> new long[1])[0] += count;
+    }
+
+    /** Sizes are what senders claim, so their sum stops at the greatest number. */
+    private static long sum(long one, long other) {
+        return one + other < 0 ? Long.MAX_VALUE : one + other;
+    }
+
+    byte[] encode() {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        for (long each : new long[] {errors, clientErrors, points, requestBytes, responseBytes, countries.size()}) {
+            Varints.put(out, each);
+        }
+        countries.forEach((country, count) -> {
+            Varints.put(out, country);
+            Varints.put(out, count[0]);
+        });
+        durations.write(out);
+        return out.toByteArray();
+    }
+
+    long count() {
+        return durations.count();
+    }
+
+    /** About how much heap it uses. */
+    int bytes() {
+        return FIXED_BYTES + durations.bytes() + countries.size() * COUNTRY_BYTES;
+    }
+
+    /** The number of requests of each country; the unknown one is empty. */
+    Stream<Map.Entry<String, Long>> countries() {
+        return countries.entrySet().stream().map(each -> Map.entry(each.getKey(), each.getValue()[0]));
+    }
+
+    RequestStatistics statistics() {
+        double divisor = Math.max(1, count());
+        return new RequestStatistics(
+                count(),
+                errors,
+                clientErrors,
+                durations.percentile(50),
+                durations.percentile(95),
+                durations.percentile(99),
+                durations.total() / divisor,
+                durations.max(),
+                points / (2 * divisor),
+                requestBytes,
+                responseBytes);
+    }
+}

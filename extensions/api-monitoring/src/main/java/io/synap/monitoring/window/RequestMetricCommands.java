@@ -1,0 +1,247 @@
+package io.synap.monitoring.window;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.SnakeCaseJson;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Lists and adds up the windows of one project, or of all that the caller may read. Thread-safe. */
+public final class RequestMetricCommands {
+    public static final String METRICS = "/api/v1/monitor/metrics";
+
+    /** A list has its rows on the heap. */
+    private static final int ROWS_MAX = 20_000;
+
+    private static final int POINTS_MAX = 1500;
+
+    /** Without {@code windowSize}, a series has the least of these sizes that gives at most so many points. */
+    private static final int POINTS_DEFAULT = 300;
+
+    private static final List<Long> MINUTES_DEFAULT = List.of(1L, 5L, 15L, 60L, 360L, 1440L, 10_080L, 527_040L);
+
+    private record Status(String project, long folded, long late, long future, long lostBatches, long lagMs) {}
+
+    private static final ListQuerySchema<Map.Entry<String, Long>> COUNTRY_FIELDS =
+            ListQuerySchema.<Map.Entry<String, Long>>of("country", Map.Entry::getKey)
+                    .integer("trafficCount", Map.Entry::getValue)
+                    .orderedBy("trafficCount", true);
+
+    private static final ListQuerySchema<Status> STATUS_FIELDS = ListQuerySchema.of("project", Status::project)
+            .integer("folded", Status::folded)
+            .integer("late", Status::late)
+            .integer("future", Status::future)
+            .integer("lost_batches", Status::lostBatches)
+            .integer("lag_ms", Status::lagMs)
+            .searching("project");
+
+    /** Its threads also serve the streams of windows. */
+    public static final LogCommand LIST = EndpointMetricsRow.OF_WINDOW.declare(LogCommand.of(
+                    "monitor.list_metrics",
+                    ProjectPermission.READ,
+                    "Lists the windows of each endpoint, the newest first.")
+            .at("GET", METRICS)
+            .takes(QueryTimeRange.ARGUMENTS + " windowSize?:any"));
+
+    private static final LogCommand AGGREGATE = EndpointKey.FIELDS.declareFilters(LogCommand.of(
+                    "monitor.get_aggregate",
+                    ProjectPermission.READ,
+                    "Adds up the requests of a range, as a series and in total.")
+            .at("GET", METRICS + "/aggregate")
+            .takes(QueryTimeRange.ARGUMENTS + " windowSize?:any")
+            .answers("data:array total:object error:any metadata:object"));
+
+    private static final LogCommand ENDPOINTS = EndpointMetricsRow.OF_RANGE.declare(LogCommand.of(
+                    "monitor.list_endpoints",
+                    ProjectPermission.READ,
+                    "Lists the endpoints of a range, the busiest first.")
+            .at("GET", "/api/v1/monitor/endpoints")
+            .takes(QueryTimeRange.ARGUMENTS));
+
+    private static final LogCommand COUNTRIES = COUNTRY_FIELDS.declare(LogCommand.of(
+                    "monitor.list_countries",
+                    ProjectPermission.READ,
+                    "Lists the countries of a range, the busiest first.")
+            .at("GET", "/api/v1/monitor/countries")
+            .takes(QueryTimeRange.ARGUMENTS + " service?:any method?:any endpoint?:any"));
+
+    private static final LogCommand STATUS = STATUS_FIELDS.declare(LogCommand.of(
+                    "monitor.list_status",
+                    ProjectPermission.READ,
+                    "Lists how many records of each project are in its windows.")
+            .at("GET", METRICS + "/status")
+            .takes("project?:string"));
+
+    public static final List<LogCommand> COMMANDS = List.of(LIST, AGGREGATE, ENDPOINTS, COUNTRIES, STATUS);
+
+    private final LogProjectStore store;
+
+    public RequestMetricCommands(LogProjectStore store) {
+        this.store = store;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.ofEntries(
+                Map.entry(LIST, this::list),
+                Map.entry(AGGREGATE, this::aggregate),
+                Map.entry(ENDPOINTS, this::endpoints),
+                Map.entry(COUNTRIES, this::countries),
+                Map.entry(STATUS, this::status));
+    }
+
+    private List<String> projects(ExtensionRequest request) {
+        return RollupQuery.projects(
+                store, request.arguments(), id -> request.caller().may(ProjectPermission.READ, id));
+    }
+
+    private RollupQuery reading(ExtensionRequest request) {
+        return new RollupQuery(store, projects(request), EndpointKey.filterAmong(request.arguments()));
+    }
+
+    private QueryTimeRange range(ExtensionRequest request) {
+        return QueryTimeRange.of(request, store.clock().millis(), RollupResolution.HOUR.millis);
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        long size = Math.max(RollupResolution.MINUTE.millis, QueryTimeRange.size(request));
+        RollupResolution level = RollupResolution.dividing(size);
+        if (size != level.millis) {
+            throw ExtensionRequest.invalid(
+                    "the windowSize of a list is 1m, 1h or 1d; " + METRICS + "/aggregate takes others");
+        }
+        QueryTimeRange range = QueryTimeRange.ofList(request);
+        RollupQuery reading = reading(request);
+        List<EndpointMetricsRow> rows = reading.rows(
+                level,
+                level.floor(range.fromMillis()),
+                level.ceiling(range.toMillis()),
+                EndpointMetricsRow.OF_WINDOW.filter(request.arguments()),
+                ROWS_MAX);
+        ExtensionReply reply = EndpointMetricsRow.OF_WINDOW.answer(request, rows.stream(), EndpointMetricsRow::json);
+        metadata(reply).put("partial", reading.isPartial());
+        return reply;
+    }
+
+    private ExtensionReply aggregate(ExtensionRequest request) {
+        RollupQuery reading = new RollupQuery(store, projects(request), EndpointKey.filter(request.arguments()));
+        long given = QueryTimeRange.size(request);
+        QueryTimeRange range =
+                range(request).widened(reading, given == 0 ? RollupResolution.DAY : RollupResolution.dividing(given));
+        long size = given == 0 ? defaultSize(range) : given;
+        long first = range.fromMillis() / size;
+        long end = Math.ceilDiv(range.toMillis(), size);
+        if (end - first > POINTS_MAX) {
+            throw ExtensionRequest.invalid("a series has at most " + POINTS_MAX + " windows, and this one would have "
+                    + (end - first) + "; use a greater windowSize or a shorter range");
+        }
+        RollupResolution level = RollupResolution.dividing(size);
+        Map<Long, RequestAggregate> sums = reading.sums(
+                range.fromMillis(), range.toMillis(), level, (span, _) -> span.startMs() / size, point -> point);
+        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
+        ArrayNode data = json.putArray("data");
+        RequestAggregate total = new RequestAggregate();
+        String endpoint = request.arguments().path("endpoint").textValue();
+        for (long point = first; point < end; point++) {
+            RequestAggregate totals = sums.getOrDefault(point, new RequestAggregate());
+            total.add(totals.encode());
+            ObjectNode window = EndpointMetricsRow.range(
+                    Math.max(point * size, range.fromMillis()), Math.min((point + 1) * size, range.toMillis()));
+            data.add(totals.statistics().writeTo(window.put("endpoint", endpoint)));
+        }
+        ObjectNode whole =
+                EndpointMetricsRow.range(range.fromMillis(), range.toMillis()).put("endpoint", endpoint);
+        json.set("total", total.statistics().writeTo(whole));
+        range.writeTo(json.putNull("error").putObject("metadata"), range.fromMillis() < reading.keptFromMillis(level))
+                .put("windowSize", size / 1000)
+                .put("level", level.text());
+        return ExtensionReply.of(json);
+    }
+
+    private static long defaultSize(QueryTimeRange range) {
+        long least =
+                Math.max(range.finest().millis, Math.ceilDiv(range.toMillis() - range.fromMillis(), POINTS_DEFAULT));
+        return MINUTES_DEFAULT.stream()
+                        .filter(minutes -> minutes * RollupResolution.MINUTE.millis >= least)
+                        .findFirst()
+                        .orElse(MINUTES_DEFAULT.getLast())
+                * RollupResolution.MINUTE.millis;
+    }
+
+    private ExtensionReply endpoints(ExtensionRequest request) {
+        var _ = EndpointMetricsRow.OF_RANGE.filter(request.arguments());
+        RollupQuery reading = reading(request);
+        QueryTimeRange range = range(request).widened(reading, RollupResolution.DAY);
+        Stream<EndpointMetricsRow> rows = reading
+                .sums(
+                        range.fromMillis(),
+                        range.toMillis(),
+                        RollupResolution.DAY,
+                        (_, endpoint) -> endpoint,
+                        endpoint -> EndpointKey.overflow(endpoint.project()))
+                .entrySet()
+                .stream()
+                .map(each -> new EndpointMetricsRow(
+                        range.fromMillis(),
+                        range.toMillis(),
+                        each.getKey(),
+                        each.getValue().statistics()));
+        return described(EndpointMetricsRow.OF_RANGE.answer(request, rows, EndpointMetricsRow::json), range, reading);
+    }
+
+    private ExtensionReply countries(ExtensionRequest request) {
+        RollupQuery reading = reading(request);
+        QueryTimeRange range = range(request).widened(reading, RollupResolution.DAY);
+        RequestAggregate all = new RequestAggregate();
+        reading.read(
+                range.fromMillis(), range.toMillis(), RollupResolution.DAY, (_, series) -> all.add(series.totals()));
+        // The filters on endpoints are applied already.
+        ObjectNode own = request.arguments().objectNode();
+        request.arguments().forEachEntry((name, value) -> {
+            if (!EndpointKey.isFilter(name)) {
+                own.set(name, value);
+            }
+        });
+        ExtensionReply reply = COUNTRY_FIELDS.answer(
+                new ExtensionRequest(own, request.headers(), request.body(), request.caller(), request.heap()),
+                all.countries(),
+                each -> own.objectNode()
+                        .put("country", each.getKey().isEmpty() ? null : each.getKey())
+                        .put("trafficCount", each.getValue())
+                        .put("share", RequestStatistics.rounded((double) each.getValue() / all.count())));
+        return described(reply, range, reading);
+    }
+
+    private static ExtensionReply described(ExtensionReply list, QueryTimeRange range, RollupQuery reading) {
+        range.writeTo(
+                metadata(list),
+                reading.isPartial() || range.fromMillis() < reading.keptFromMillis(RollupResolution.DAY));
+        return list;
+    }
+
+    private static ObjectNode metadata(ExtensionReply list) {
+        return ((ExtensionReply.Value) list).json().withObjectProperty("metadata");
+    }
+
+    private ExtensionReply status(ExtensionRequest request) {
+        Stream<Status> all = projects(request).stream().map(project -> {
+            RollupCheckpoint.Counts counts =
+                    new RollupStore(store, project).progress().counts();
+            return new Status(
+                    project,
+                    counts.folded(),
+                    counts.late(),
+                    counts.future(),
+                    counts.lostBatches(),
+                    RollupQuery.lagMillis(store, project));
+        });
+        return STATUS_FIELDS.answer(request, all, row -> row);
+    }
+}

@@ -1,0 +1,231 @@
+package io.synap.monitoring.window;
+
+import io.synap.monitoring.request.RequestRecordStore;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.client.live.Listening;
+import io.synap.client.live.Live;
+import io.synap.client.pubsub.PubSubItem;
+import io.synap.client.room.RoomInfo;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rolls up the requests of all projects while this server may write. One {@link RollupStep} runs at a time, so the heap does
+ * not grow with the number of projects. It has a thread from the first record on. Thread-safe.
+ */
+public final class RequestRollupWorker {
+    private static final Logger LOG = LoggerFactory.getLogger(RequestRollupWorker.class);
+
+    /** Records wait so long for further ones, because each commit writes their whole window. */
+    private static final long PAUSE_MILLIS = 500;
+
+    /** Messages can be lost, so all projects are checked after so many rounds. */
+    private static final int ROUNDS_PER_SCAN = 120;
+
+    private static final long RETRY_MILLIS = 2000;
+
+    /**
+     * What {@link #process} has done.
+     *
+     * @param records that it has aggregated
+     * @param sealedWindows minutes, hours and days that it has completed
+     * @param removedWindows those that were too old
+     */
+    public record Processed(long projects, long records, long sealedWindows, long removedWindows) {}
+
+    private final LogProjectStore store;
+    private final WindowWatermark closing;
+    private final ReentrantLock stepping = new ReentrantLock(true);
+
+    /** When each project needs its next step. */
+    private final Map<String, Long> due = new ConcurrentHashMap<>();
+
+    private final Set<String> failing = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger roundsToScan = new AtomicInteger();
+
+    private volatile boolean started;
+
+    // Guarded by this.
+    private @Nullable Listening messages;
+    private @Nullable ScheduledExecutorService thread;
+
+    /** Starts nothing. */
+    public RequestRollupWorker(LogProjectStore store) {
+        this.store = store;
+        this.closing = new WindowWatermark(store.clock());
+    }
+
+    /** Closes windows by the present clock, also if that was just set forward. */
+    public void syncWatermarkToClock() {
+        var _ = closing.syncToClock();
+    }
+
+    public void start() {
+        syncWatermarkToClock();
+        started = true;
+        subscribe();
+        RequestRecordStore.projects(store.client()).forEach(this::wake);
+    }
+
+    /** A step that runs can still commit. That is safe: see {@link RollupStore#commit}. */
+    public synchronized void stop() {
+        started = false;
+        if (messages != null) {
+            messages.close();
+            messages = null;
+        }
+        if (thread != null) {
+            thread.shutdown();
+            thread = null;
+        }
+        due.clear();
+    }
+
+    private synchronized void subscribe() {
+        if (started
+                && (messages == null || messages.ended().toCompletableFuture().isDone())) {
+            // A subscription starts in the background. The scan finds what it has missed.
+            roundsToScan.set(2);
+            messages = Live.forEach(store.client().pubsub().subscribe(RequestRecordStore.CHANNEL), item -> {
+                if (item instanceof PubSubItem.Message<String> message) {
+                    wake(message.payload());
+                } else {
+                    roundsToScan.set(0);
+                }
+            });
+        }
+    }
+
+    /** Tells that a project can have records that are not aggregated. Does not wait. */
+    synchronized void wake(String project) {
+        if (!started || !LogProjectStore.isId(project) || due.size() >= MetadataStore.ITEMS_MAX) {
+            return;
+        }
+        due.put(project, 0L);
+        if (thread == null) {
+            ScheduledExecutorService own = new ScheduledThreadPoolExecutor(
+                    1, Thread.ofPlatform().name("synap-logs-windows").daemon().factory());
+            var _ = own.scheduleWithFixedDelay(() -> round(own), 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            thread = own;
+        }
+    }
+
+    private void round(ScheduledExecutorService own) {
+        attempt("", () -> {
+            var _ = closing.millis();
+            subscribe();
+            if (roundsToScan.decrementAndGet() < 0) {
+                RequestRecordStore.projects(store.client()).forEach(this::wake);
+                roundsToScan.set(ROUNDS_PER_SCAN);
+            }
+        });
+        // Projects take turns, without a pause while one is behind.
+        Set<String> behind = new HashSet<>();
+        do {
+            for (String project : List.copyOf(due.keySet())) {
+                long now = store.clock().millis();
+                behind.remove(project);
+                if (!own.isShutdown() && due.getOrDefault(project, Long.MAX_VALUE) <= now) {
+                    // A message that arrives during the step adds it again.
+                    due.remove(project);
+                    if (!attempt(project, () -> stepAndPlan(project, behind))) {
+                        due.put(project, now + RETRY_MILLIS);
+                    }
+                }
+            }
+            behind.retainAll(due.keySet());
+        } while (!behind.isEmpty());
+    }
+
+    private void stepAndPlan(String project, Set<String> behind) {
+        RollupStep.Outcome outcome = step(project);
+        if (outcome.dueMillis() != Long.MAX_VALUE) {
+            due.merge(project, outcome.dueMillis(), Math::min);
+        }
+        if (outcome.isBehind()) {
+            behind.add(project);
+        }
+    }
+
+    /** Logs only the first of the failures in a row. */
+    private boolean attempt(String project, Runnable work) {
+        try {
+            work.run();
+            failing.remove(project);
+            return true;
+        } catch (RuntimeException | OutOfMemoryError failed) {
+            store.counters().windows.errors.increment();
+            if (started && failing.add(project)) {
+                LOG.warn(
+                        "the requests of {} cannot be aggregated; retrying",
+                        project.isEmpty() ? "all projects" : project,
+                        failed);
+            }
+            return false;
+        }
+    }
+
+    private RollupStep.Outcome step(String project) {
+        stepping.lock();
+        try {
+            return started && RollupQuery.exists(store, project)
+                    ? new RollupStep(store, project, closing.millis()).run()
+                    : RollupStep.Outcome.NONE;
+        } finally {
+            stepping.unlock();
+        }
+    }
+
+    /**
+     * Aggregates the records that all projects have at this moment, seals the windows that are due, and applies the
+     * retention. It runs on the caller's thread, and does nothing while this server may not write.
+     */
+    public Processed process() {
+        Processed all = new Processed(0, 0, 0, 0);
+        for (String project : RequestRecordStore.projects(store.client())) {
+            if (started && RollupQuery.exists(store, project)) {
+                Processed one = process(project);
+                all = new Processed(
+                        all.projects() + 1,
+                        all.records() + one.records(),
+                        all.sealedWindows() + one.sealedWindows(),
+                        all.removedWindows() + one.removedWindows());
+            }
+        }
+        return all;
+    }
+
+    /** The same for one project. */
+    public Processed process(String project) {
+        RollupStore rooms = new RollupStore(store, project);
+        long end = rooms.input().map(RoomInfo::nextOffset).orElse(0L);
+        long records = 0;
+        long sealed = 0;
+        RollupStep.Outcome outcome;
+        do {
+            outcome = step(project);
+            records += outcome.folded();
+            sealed += outcome.sealed();
+        } while (outcome.dueMillis() == 0
+                && (!outcome.isBehind() || rooms.progress().offset() < end));
+        wake(project);
+        return new Processed(
+                1,
+                records,
+                sealed,
+                Stream.of(RollupResolution.values()).mapToLong(rooms::retain).sum());
+    }
+}

@@ -1,0 +1,86 @@
+package io.synap.monitoring.window;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * The reported metrics of some requests. Durations are in milliseconds. Immutable.
+ *
+ * @param errors those with a status of 500 or more
+ * @param clientErrors those with a status from 400 to 499
+ * @param apdex the share of the fast ones, and half that of the tolerable ones
+ */
+public record RequestStatistics(
+        long count,
+        long errors,
+        long clientErrors,
+        double p50,
+        double p95,
+        double p99,
+        double mean,
+        double max,
+        double apdex,
+        long requestBytes,
+        long responseBytes) {
+    public static final RequestStatistics NONE = new RequestAggregate().statistics();
+
+    private static final MathContext DIGITS = new MathContext(6);
+
+    /** The fields that have no value without a request. */
+    private static final List<Map.Entry<String, ToDoubleFunction<RequestStatistics>>> DECIMALS = List.of(
+            Map.entry("errorRate", RequestStatistics::errorRate),
+            Map.entry("p50Latency", RequestStatistics::p50),
+            Map.entry("p95Latency", RequestStatistics::p95),
+            Map.entry("p99Latency", RequestStatistics::p99),
+            Map.entry("avgLatency", RequestStatistics::mean),
+            Map.entry("maxLatency", RequestStatistics::max),
+            Map.entry("apdex", RequestStatistics::apdex),
+            Map.entry("qualityScore", RequestStatistics::quality));
+
+    private static final List<Map.Entry<String, Function<RequestStatistics, Long>>> INTEGERS = List.of(
+            Map.entry("trafficCount", RequestStatistics::count),
+            Map.entry("errorCount", RequestStatistics::errors),
+            Map.entry("clientErrorCount", RequestStatistics::clientErrors),
+            Map.entry("requestSize", RequestStatistics::requestBytes),
+            Map.entry("responseSize", RequestStatistics::responseBytes));
+
+    static <T> ListQuerySchema<T> fields(ListQuerySchema<T> listing, Function<T, RequestStatistics> of) {
+        ListQuerySchema<T> all = listing;
+        for (var each : INTEGERS) {
+            all = all.integer(each.getKey(), of.andThen(each.getValue()));
+        }
+        for (var each : DECIMALS) {
+            all = all.decimal(each.getKey(), row -> rounded(each.getValue().applyAsDouble(of.apply(row))));
+        }
+        return all;
+    }
+
+    /** From 0 to 1. */
+    public double errorRate() {
+        return (double) errors / Math.max(1, count);
+    }
+
+    /** From 0 to 100. */
+    double quality() {
+        return 100 * apdex * (1 - errorRate());
+    }
+
+    /** To six digits. */
+    public static double rounded(double value) {
+        return new BigDecimal(value, DIGITS).doubleValue();
+    }
+
+    ObjectNode writeTo(ObjectNode json) {
+        INTEGERS.forEach(each -> json.put(each.getKey(), each.getValue().apply(this)));
+        DECIMALS.forEach(each -> json.put(
+                each.getKey(),
+                count == 0 ? null : Double.valueOf(rounded(each.getValue().applyAsDouble(this)))));
+        return json;
+    }
+}

@@ -1,0 +1,19 @@
+package io.synap.monitoring.window;
+
+import java.time.Duration;
+
+/**
+ * The request rollup settings; the server's section {@code monitor.windows} explains them. Immutable.
+ *
+ * @param grace how long after its start a request may be reported
+ */
+public record RollupSettings(
+        Duration grace, int endpointsMax, WindowRetention minutes, WindowRetention hours, WindowRetention days) {
+    public static final RollupSettings NONE =
+            new RollupSettings(Duration.ZERO, 0, WindowRetention.NONE, WindowRetention.NONE, WindowRetention.NONE);
+
+    /** How much a project keeps of one level. */
+    public record WindowRetention(Duration age, long bytes) {
+        static final WindowRetention NONE = new WindowRetention(Duration.ZERO, 0);
+    }
+}

@@ -1,0 +1,13 @@
+package io.synap.extension.command;
+
+import java.io.IOException;
+
+/** Executes a {@link LogCommand}, on a thread that may wait. Thread-safe. */
+public interface ExtensionHandler {
+    /**
+     * Returns the answer. The code of a {@code SynapException} or a {@code SynapClientException} reaches the caller.
+     *
+     * @throws IOException if the body cannot be read; the caller gets MALFORMED
+     */
+    ExtensionReply handle(ExtensionRequest request) throws IOException;
+}

@@ -1,0 +1,196 @@
+package io.synap.extension.command;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A field of a {@link ListQuerySchema}, and its filters. Immutable.
+ *
+ * @param values of a {@link Type#RANKED} field, in their order
+ * @param reader gives a String, or a Long for a type that is no text; null or an empty text if the row has no value
+ */
+record FilterableField<T>(String name, Type type, List<String> values, Function<T, ? extends @Nullable Object> reader) {
+    enum Type {
+        TEXT,
+        /** A text that is compared as a number if the filter has a number. */
+        ATTRIBUTE,
+        RANKED,
+        INTEGER,
+        /** Not negative. Its Long has the bits of the double, which are in the same order. */
+        DECIMAL,
+        TIME,
+        FLAG
+    }
+
+    private static final int VALUE_CHARS_MAX = 1024;
+    private static final int VALUES_MAX = 100;
+    /** A cursor contains the key, and must fit into a URL. */
+    private static final int KEY_CHARS_MAX = 200;
+
+    private static final Pattern DECIMAL = Pattern.compile("\\d{1,30}(\\.\\d{1,30})?([eE][-+]?\\d{1,2})?");
+    private static final Pattern NUMBER = Pattern.compile("-?\\d{1,30}(\\.\\d{1,30})?");
+
+    /** What the rows are ordered by: a String or a Long. */
+    @Nullable
+    Object key(T row) {
+        Object value = comparable(row);
+        return value instanceof String text && text.length() > KEY_CHARS_MAX ? text.substring(0, KEY_CHARS_MAX) : value;
+    }
+
+    /** Compares two keys. A missing one is the least. */
+    static int compare(@Nullable Object one, @Nullable Object other) {
+        if (one == null || other == null) {
+            return Boolean.compare(one != null, other != null);
+        }
+        return one instanceof Long a && other instanceof Long b
+                ? a.compareTo(b)
+                : one.toString().compareTo(other.toString());
+    }
+
+    String text(T row) {
+        Object value = reader.apply(row);
+        return value == null ? "" : value.toString();
+    }
+
+    private @Nullable Object comparable(T row) {
+        return switch (type) {
+            case RANKED -> (long) values.indexOf(text(row));
+            case TEXT, ATTRIBUTE -> text(row);
+            case INTEGER, DECIMAL, TIME, FLAG -> reader.apply(row);
+        };
+    }
+
+    Predicate<T> filter(String operator, JsonNode argument) {
+        return switch (operator) {
+            case "eq" -> among(List.of(single(argument)));
+            case "ne" -> among(List.of(single(argument))).negate();
+            case "in" -> among(several(argument));
+            case "gt" -> ordered(single(argument), order -> order > 0);
+            case "gte" -> ordered(single(argument), order -> order >= 0);
+            case "lt" -> ordered(single(argument), order -> order < 0);
+            case "lte" -> ordered(single(argument), order -> order <= 0);
+            case "isnull", "isnotnull" -> {
+                String wanted = single(argument);
+                boolean isNull =
+                        (wanted.isEmpty() || flag(name + "__" + operator, wanted)) == operator.equals("isnull");
+                yield row -> text(row).isEmpty() == isNull;
+            }
+            case "like", "ilike", "startswith", "endswith" -> textual(operator, single(argument));
+            default ->
+                throw ExtensionRequest.invalid(
+                        "'" + operator + "' is no operator; use eq, ne, gt, gte, lt, lte, like, ilike, in,"
+                                + " isnull, isnotnull, startswith or endswith");
+        };
+    }
+
+    private Predicate<T> among(List<String> texts) {
+        List<Object> wanted = texts.stream().map(this::parse).toList();
+        return row -> {
+            Object value = comparable(row);
+            return value != null && wanted.contains(value);
+        };
+    }
+
+    private Predicate<T> ordered(String text, IntPredicate holds) {
+        if (type == Type.ATTRIBUTE && NUMBER.matcher(text).matches()) {
+            double bound = Double.parseDouble(text);
+            return row -> NUMBER.matcher(text(row)).matches()
+                    && holds.test(Double.compare(Double.parseDouble(text(row)), bound));
+        }
+        Object bound = parse(text);
+        return row -> {
+            Object value = comparable(row);
+            return value != null && !value.equals("") && holds.test(compare(value, bound));
+        };
+    }
+
+    private Predicate<T> textual(String operator, String wanted) {
+        if (type == Type.INTEGER || type == Type.DECIMAL || type == Type.TIME || type == Type.FLAG) {
+            throw ExtensionRequest.invalid(operator + " needs a text, and " + name + " is none");
+        }
+        return switch (operator) {
+            case "startswith" -> row -> text(row).startsWith(wanted);
+            case "endswith" -> row -> text(row).endsWith(wanted);
+            default -> {
+                boolean anyCase = operator.equals("ilike");
+                SqlLikePattern like = new SqlLikePattern(anyCase ? wanted.toLowerCase(Locale.ROOT) : wanted);
+                yield row -> like.test(anyCase ? text(row).toLowerCase(Locale.ROOT) : text(row));
+            }
+        };
+    }
+
+    private Object parse(String text) {
+        return switch (type) {
+            case TEXT, ATTRIBUTE -> text;
+            case FLAG -> flag(name, text) ? 1L : 0L;
+            case TIME -> millis(name, text);
+            case RANKED -> {
+                long rank = values.indexOf(text.toLowerCase(Locale.ROOT));
+                if (rank < 0) {
+                    throw ExtensionRequest.invalid(name + " must be one of " + String.join(", ", values));
+                }
+                yield rank;
+            }
+            case DECIMAL -> {
+                if (!DECIMAL.matcher(text).matches()) {
+                    throw ExtensionRequest.invalid(name + " must be a number that is not negative");
+                }
+                yield Double.doubleToLongBits(Double.parseDouble(text));
+            }
+            case INTEGER -> {
+                try {
+                    yield Long.parseLong(text);
+                } catch (NumberFormatException other) {
+                    throw ExtensionRequest.invalid(name + " must be an integer");
+                }
+            }
+        };
+    }
+
+    static long millis(String name, String text) {
+        try {
+            // The plus sign of an offset arrives as a blank if a query does not escape it.
+            return text.contains("T")
+                    ? OffsetDateTime.parse(text.replace(' ', '+')).toInstant().toEpochMilli()
+                    : Long.parseLong(text);
+        } catch (NumberFormatException | DateTimeParseException | ArithmeticException other) {
+            throw ExtensionRequest.invalid(
+                    name + " must be milliseconds since 1970, or a time such as 2026-01-31T12:00:00Z");
+        }
+    }
+
+    private static boolean flag(String name, String text) {
+        return switch (text) {
+            case "true", "1" -> true;
+            case "false", "0" -> false;
+            default -> throw ExtensionRequest.invalid(name + " must be true or false");
+        };
+    }
+
+    private String single(JsonNode argument) {
+        if (!argument.isValueNode() || argument.asText().length() > VALUE_CHARS_MAX) {
+            throw ExtensionRequest.invalid("a filter on " + name + " takes one value of at most " + VALUE_CHARS_MAX
+                    + " characters; " + name + "__in takes several");
+        }
+        return argument.asText();
+    }
+
+    private List<String> several(JsonNode argument) {
+        List<String> all = argument.isArray()
+                ? argument.valueStream().map(this::single).toList()
+                : Arrays.asList(single(argument).split(",", -1));
+        if (all.size() > VALUES_MAX) {
+            throw ExtensionRequest.invalid(name + "__in takes at most " + VALUES_MAX + " values");
+        }
+        return all;
+    }
+}

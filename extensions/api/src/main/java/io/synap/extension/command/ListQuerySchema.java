@@ -1,0 +1,356 @@
+package io.synap.extension.command;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fields of a kind of row, by which requests filter, search and order a list of such rows. Immutable.
+ *
+ * <pre>{@code
+ * var FIELDS = ListQuerySchema.of("id", Item::id).text("name", Item::name).searching("id", "name");
+ * LogCommand LIST = FIELDS.declare(LogCommand.of(…).at(…).takes("project:string"));
+ * ExtensionReply list(ExtensionRequest request) { return FIELDS.answer(request, rows, row -> json(row)); }
+ * }</pre>
+ *
+ * <p>An empty text and null are both "no value". The methods that read a request throw INVALID_ARGUMENT or INVALID_CURSOR.
+ */
+public final class ListQuerySchema<T> {
+    /** The start of the name of an attribute in a filter. */
+    public static final String ATTRIBUTES = "attributes.";
+
+    /** The argument of some lists that adds the cursor after each row to the metadata, for a reader that uses a part of a page. */
+    public static final String ROW_CURSORS = "row_cursors";
+
+    private static final int LIMIT_DEFAULT = 100;
+    private static final int LIMIT_MAX = 1000;
+    /** The rows before the offset are kept on the heap. */
+    private static final int OFFSET_MAX = 10_000;
+
+    private static final int FILTERS_MAX = 32;
+    private static final int SEARCH_CHARS_MAX = 256;
+
+    private record Order(String field, boolean descending) {}
+
+    private record Place(@Nullable Object key, String id) {}
+
+    private record Row<T>(Place place, T value) {}
+
+    private record Cursor(
+            Order order,
+            @Nullable Long number,
+            @Nullable String text,
+            @Nullable String id) {}
+
+    private final Function<T, String> id;
+    private final Map<String, FilterableField<T>> fields;
+    private final List<FilterableField<T>> searched;
+    private final Order order;
+    private final @Nullable BiFunction<T, String, String> attributes;
+
+    private ListQuerySchema(
+            Function<T, String> id,
+            Map<String, FilterableField<T>> fields,
+            List<FilterableField<T>> searched,
+            Order order,
+            @Nullable BiFunction<T, String, String> attributes) {
+        this.id = id;
+        this.fields = fields;
+        this.searched = searched;
+        this.order = order;
+        this.attributes = attributes;
+    }
+
+    /** Rows with this text as their id, which is also their order. */
+    public static <T> ListQuerySchema<T> of(String name, Function<T, String> id) {
+        return new ListQuerySchema<>(id, Map.of(), List.of(), new Order(name, false), null).text(name, id);
+    }
+
+    public ListQuerySchema<T> text(String name, Function<T, ? extends @Nullable String> reader) {
+        return with(new FilterableField<>(name, FilterableField.Type.TEXT, List.of(), reader));
+    }
+
+    /** A text that is one of these values in lower case, and is ordered as they are. */
+    public ListQuerySchema<T> ranked(String name, List<String> values, Function<T, String> reader) {
+        return with(new FilterableField<>(name, FilterableField.Type.RANKED, values, reader));
+    }
+
+    public ListQuerySchema<T> integer(String name, Function<T, ? extends @Nullable Long> reader) {
+        return with(new FilterableField<>(name, FilterableField.Type.INTEGER, List.of(), reader));
+    }
+
+    /** A number that is not negative. */
+    public ListQuerySchema<T> decimal(String name, Function<T, Double> reader) {
+        return with(new FilterableField<>(
+                name, FilterableField.Type.DECIMAL, List.of(), reader.andThen(Double::doubleToLongBits)));
+    }
+
+    /** A number from 0 to 1 with up to three decimals. */
+    public ListQuerySchema<T> share(String name, Function<T, Double> reader) {
+        return with(new FilterableField<>(
+                name, FilterableField.Type.ATTRIBUTE, List.of(), reader.andThen(String::valueOf)));
+    }
+
+    /** Milliseconds since 1970, or 0 for none. A filter can also have a time of ISO 8601. */
+    public ListQuerySchema<T> time(String name, Function<T, Long> reader) {
+        Function<T, @Nullable Long> orNone = row -> reader.apply(row) == 0 ? null : reader.apply(row);
+        return with(new FilterableField<>(name, FilterableField.Type.TIME, List.of(), orNone));
+    }
+
+    public ListQuerySchema<T> flag(String name, Predicate<T> reader) {
+        return with(
+                new FilterableField<T>(name, FilterableField.Type.FLAG, List.of(), row -> reader.test(row) ? 1L : 0L));
+    }
+
+    /** Filters can also name {@code attributes.NAME}. The reader gives an empty text if the row does not have it. */
+    public ListQuerySchema<T> attributes(BiFunction<T, String, String> reader) {
+        return new ListQuerySchema<>(id, fields, searched, order, reader);
+    }
+
+    /** Each keyword of {@code search} must be in one of these fields. */
+    public ListQuerySchema<T> searching(String... names) {
+        return new ListQuerySchema<>(
+                id, fields, Stream.of(names).map(this::field).toList(), order, attributes);
+    }
+
+    /** The order of a request that names none. */
+    public ListQuerySchema<T> orderedBy(String name, boolean descending) {
+        return new ListQuerySchema<>(id, fields, searched, new Order(field(name).name(), descending), attributes);
+    }
+
+    private ListQuerySchema<T> with(FilterableField<T> field) {
+        Map<String, FilterableField<T>> all = new LinkedHashMap<>(fields);
+        all.put(field.name(), field);
+        return new ListQuerySchema<>(id, all, searched, order, attributes);
+    }
+
+    /** Makes it a command that answers a list, and that takes each field as a filter for equality. */
+    public LogCommand declare(LogCommand command) {
+        return declareFilters(command).listing();
+    }
+
+    /** Makes it a command that takes {@code search} and the filters on these fields, and answers something other than a list. */
+    public LogCommand declareFilters(LogCommand command) {
+        String taken = " " + command.takes().replace("?", "");
+        return command.filtering(fields.keySet().stream()
+                .filter(name -> !taken.contains(" " + name + ":"))
+                .map(name -> name + "?:any ")
+                .collect(Collectors.joining("", "", "search?:string")));
+    }
+
+    /** The rows that pass {@code search} and all filters among these arguments. Other arguments are ignored. Thread-safe. */
+    public Predicate<T> filter(ObjectNode arguments) {
+        List<Predicate<T>> all = new ArrayList<>();
+        for (Map.Entry<String, JsonNode> each : arguments.properties()) {
+            String name = each.getKey();
+            int split = name.lastIndexOf("__");
+            if (each.getValue().isNull()) {
+                continue;
+            }
+            if (split >= 0) {
+                all.add(field(name.substring(0, split)).filter(name.substring(split + 2), each.getValue()));
+            } else if (fields.containsKey(name) || name.startsWith(ATTRIBUTES)) {
+                all.add(field(name).filter("eq", each.getValue()));
+            }
+        }
+        if (all.size() > FILTERS_MAX) {
+            throw ExtensionRequest.invalid("a request has at most " + FILTERS_MAX + " filters");
+        }
+        if (arguments.hasNonNull("search")) {
+            all.add(search(arguments.get("search")));
+        }
+        return all.stream().reduce(row -> true, Predicate::and);
+    }
+
+    private Predicate<T> search(JsonNode argument) {
+        if (!argument.isValueNode() || argument.asText().length() > SEARCH_CHARS_MAX) {
+            throw ExtensionRequest.invalid("search must be a text of at most " + SEARCH_CHARS_MAX + " characters");
+        }
+        List<String> keywords =
+                List.of(argument.asText().strip().toLowerCase(Locale.ROOT).split("\\s+"));
+        return row -> {
+            String text = searched.stream()
+                    .map(field -> field.text(row))
+                    .collect(Collectors.joining("\n"))
+                    .toLowerCase(Locale.ROOT);
+            return keywords.stream().allMatch(text::contains);
+        };
+    }
+
+    /** Whether a filter can name this field. */
+    public boolean has(String name) {
+        return fields.containsKey(name) || (attributes != null && name.startsWith(ATTRIBUTES));
+    }
+
+    /** The value of a field; empty if the row has none. */
+    public String textOf(String name, T row) {
+        return field(name).text(row);
+    }
+
+    /** A filter on a field of texts, as a test of its values. */
+    public Predicate<String> filterOfTexts(String name, String operator, JsonNode argument) {
+        FilterableField<T> field = field(name);
+        return new FilterableField<String>(name, field.type(), field.values(), text -> text).filter(operator, argument);
+    }
+
+    /** Reads a time as filters have it. */
+    public static long millis(String name, String text) {
+        return FilterableField.millis(name, text);
+    }
+
+    private FilterableField<T> field(String name) {
+        BiFunction<T, String, String> reader = attributes;
+        if (reader != null && name.startsWith(ATTRIBUTES)) {
+            String attribute = name.substring(ATTRIBUTES.length());
+            return new FilterableField<T>(
+                    name, FilterableField.Type.ATTRIBUTE, List.of(), row -> reader.apply(row, attribute));
+        }
+        FilterableField<T> field = fields.get(name);
+        if (field == null) {
+            throw ExtensionRequest.invalid("'" + name + "' is no field of this list; it has "
+                    + String.join(", ", fields.keySet()) + (reader == null ? "" : " and " + ATTRIBUTES + "NAME"));
+        }
+        return field;
+    }
+
+    /**
+     * The page of these rows that a request asks for. Of rows with the same id the last one counts.
+     *
+     * @param view makes a record, a map or a JSON tree of a row of the page
+     */
+    public ExtensionReply answer(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
+        Predicate<T> filter = filter(request.arguments());
+        FilterableField<T> by = field(request.text("order_by", order.field()));
+        Order wanted = new Order(
+                by.name(), isDescending(request, order.descending() && by.name().equals(order.field())));
+        Comparator<Place> ascending = (one, other) -> FilterableField.compare(one.key(), other.key());
+        Comparator<Place> places = (wanted.descending() ? ascending.reversed() : ascending).thenComparing(Place::id);
+        Place after = request.has("cursor") ? place(request, wanted) : null;
+        int offset = offset(request);
+        int limit = limit(request);
+
+        Set<String> matching = new HashSet<>();
+        Map<String, Row<T>> kept = new HashMap<>();
+        NavigableSet<Row<T>> first = new TreeSet<>(Comparator.comparing(Row::place, places));
+        rows.forEachOrdered(value -> {
+            Row<T> row = new Row<>(new Place(by.key(value), id.apply(value)), value);
+            if (matching.remove(row.place().id())
+                    && kept.containsKey(row.place().id())) {
+                first.remove(kept.remove(row.place().id()));
+            }
+            if (filter.test(value)) {
+                matching.add(row.place().id());
+                boolean isBehindPage = first.size() > offset + limit
+                        && places.compare(row.place(), first.last().place()) > 0;
+                if (!isBehindPage && (after == null || places.compare(row.place(), after) > 0)) {
+                    first.add(row);
+                    kept.put(row.place().id(), row);
+                }
+            }
+            if (first.size() > offset + limit + 1) {
+                kept.remove(first.removeLast().place().id());
+            }
+        });
+        List<Row<T>> page = first.stream().skip(offset).limit(limit).toList();
+        ExtensionReply.Value reply = page(
+                request,
+                page.stream().map(row -> view.apply(row.value())).toList(),
+                (long) matching.size(),
+                first.size() > offset + limit ? cursor(wanted, page.getLast().place()) : null);
+        if (request.flag(ROW_CURSORS)) {
+            ArrayNode cursors = reply.json().withArray("/metadata/" + ROW_CURSORS);
+            page.forEach(row -> cursors.add(cursor(wanted, row.place())));
+        }
+        return reply;
+    }
+
+    /**
+     * The answer of a list.
+     *
+     * @param total null if it is not known
+     * @param cursor null on the last page
+     */
+    public static ExtensionReply.Value page(
+            ExtensionRequest request, List<?> data, @Nullable Long total, @Nullable String cursor) {
+        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
+        ArrayNode array = json.putArray("data");
+        data.forEach(row -> array.add(row instanceof JsonNode tree ? tree : SnakeCaseJson.MAPPER.valueToTree(row)));
+        json.putNull("error")
+                .putObject("metadata")
+                .put("limit", limit(request))
+                .put("offset", offset(request))
+                .put("total", total)
+                .put("cursor", cursor);
+        return new ExtensionReply.Value(0, json);
+    }
+
+    public static int limit(ExtensionRequest request) {
+        return (int) request.integer("limit", LIMIT_DEFAULT, 1, LIMIT_MAX);
+    }
+
+    public static int offset(ExtensionRequest request) {
+        int offset = (int) request.integer("offset", 0, 0, OFFSET_MAX);
+        if (offset > 0 && request.has("cursor")) {
+            throw ExtensionRequest.invalid("a request has an offset or a cursor, not both");
+        }
+        return offset;
+    }
+
+    /** Reads the argument {@code order}. */
+    public static boolean isDescending(ExtensionRequest request, boolean otherwise) {
+        return switch (request.text("order", otherwise ? "desc" : "asc").toLowerCase(Locale.ROOT)) {
+            case "asc" -> false;
+            case "desc" -> true;
+            default -> throw ExtensionRequest.invalid("order must be asc or desc");
+        };
+    }
+
+    public static SynapException invalidCursor() {
+        return new SynapException(ErrorCode.INVALID_CURSOR, "the cursor does not belong to this list in this order");
+    }
+
+    private static String cursor(Order order, Place last) {
+        Cursor cursor = new Cursor(
+                order,
+                last.key() instanceof Long number ? number : null,
+                last.key() instanceof String text ? text : null,
+                last.id());
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(SnakeCaseJson.write(cursor));
+    }
+
+    private static Place place(ExtensionRequest request, Order order) {
+        Cursor cursor;
+        try {
+            cursor = SnakeCaseJson.read(Base64.getUrlDecoder().decode(request.text("cursor")), Cursor.class);
+        } catch (IllegalArgumentException | UncheckedIOException other) {
+            throw invalidCursor();
+        }
+        if (cursor == null || cursor.id() == null || !Objects.equals(cursor.order(), order)) {
+            throw invalidCursor();
+        }
+        return new Place(cursor.number() == null ? cursor.text() : cursor.number(), cursor.id());
+    }
+}

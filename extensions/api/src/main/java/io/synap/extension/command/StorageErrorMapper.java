@@ -1,0 +1,25 @@
+package io.synap.extension.command;
+
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.stream.Stream;
+
+/** Maps a failed room call to the error for the command's caller. Stateless. */
+public final class StorageErrorMapper {
+    private StorageErrorMapper() {}
+
+    /** An error of the server keeps its code. Of an error of the client itself, the caller learns whether it may retry. */
+    public static SynapException of(SynapClientException failed) {
+        ErrorCode code = Stream.of(ErrorCode.values())
+                .filter(failed::is)
+                .findFirst()
+                .orElse(
+                        switch (failed.kind()) {
+                            case UNAVAILABLE -> ErrorCode.OVERLOADED;
+                            case INDETERMINATE -> ErrorCode.DURABILITY_UNKNOWN;
+                            case INVALID, REJECTED, FAULT -> ErrorCode.INTERNAL;
+                        });
+        return new SynapException(code, failed.detail());
+    }
+}

@@ -1,0 +1,110 @@
+package io.synap.extension.http;
+
+import io.synap.logs.ingest.source.LogSourceNetwork;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The hosts that one setting allows the server to call. Immutable. */
+public final class AllowedHosts {
+    private static final int PORT_MAX = 65_535;
+
+    /** The ranges of IANA's registry of special addresses, without the private ones; and the platform address of Azure. */
+    private static final List<Range> SPECIAL =
+            Range.all("0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3"
+                    // Of IPv6 only 2000::/3 is ordinary, without the ranges that contain an address of IPv4.
+                    + " ::/3 4000::/2 8000::/1 2001::/23 2002::/16");
+
+    private record Range(InetAddress first, int bits) {
+        static List<Range> all(String ranges) {
+            return Stream.of(ranges.split(" ", -1))
+                    .map(each -> each.split("/", 2))
+                    .map(parts -> new Range(InetAddress.ofLiteral(parts[0]), Integer.parseInt(parts[1])))
+                    .toList();
+        }
+
+        boolean contains(InetAddress address) {
+            return address.getClass() == first.getClass() && prefix(address) == prefix(first);
+        }
+
+        private int prefix(InetAddress address) {
+            return ByteBuffer.wrap(address.getAddress()).getInt() >>> (Integer.SIZE - bits);
+        }
+    }
+
+    private final String setting;
+    private final List<String> hosts;
+    private final ErrorCode refusal;
+
+    /** @param setting its name, for the message of a refusal */
+    public AllowedHosts(String setting, List<String> hosts, ErrorCode refusal) {
+        this.setting = setting;
+        this.hosts = hosts;
+        this.refusal = refusal;
+    }
+
+    /** The text in ASCII, if it is a URL of HTTP or HTTPS without a user. */
+    public static Optional<String> url(String text) {
+        try {
+            URI url = new URI(text);
+            boolean isHttp = "http".equalsIgnoreCase(url.getScheme()) || "https".equalsIgnoreCase(url.getScheme());
+            boolean isValid = isHttp
+                    && url.getHost() != null
+                    && url.getRawUserInfo() == null
+                    && url.getPort() != 0
+                    && url.getPort() <= PORT_MAX;
+            return isValid ? Optional.of(url.toASCIIString()) : Optional.empty();
+        } catch (URISyntaxException malformed) {
+            return Optional.empty();
+        }
+    }
+
+    /** @throws SynapException if the host of the URL is not allowed */
+    public void check(URI url) {
+        if (!isListed(url.getHost(), LogSourceNetwork.port(url))) {
+            throw new SynapException(
+                    refusal, setting + " does not have the host " + url.getHost() + ":" + LogSourceNetwork.port(url));
+        }
+    }
+
+    /** The first of the addresses of an allowed URL to which the server may connect. */
+    public InetAddress address(URI url, List<InetAddress> resolved) {
+        return resolved.stream()
+                .filter(address -> SPECIAL.stream().noneMatch(range -> range.contains(address))
+                        || isListed(address.getHostAddress(), LogSourceNetwork.port(url)))
+                .findFirst()
+                .orElseThrow(() -> new SynapException(
+                        refusal,
+                        url.getHost() + " resolves to "
+                                + resolved.stream()
+                                        .map(InetAddress::getHostAddress)
+                                        .toList()
+                                + "; " + setting + " must have such a special address itself"));
+    }
+
+    private boolean isListed(String host, int port) {
+        String suffix = ":" + port;
+        return hosts.stream().anyMatch(entry -> {
+            // An address of IPv6 has a port only after brackets.
+            boolean hasPort =
+                    entry.endsWith(suffix) && (entry.startsWith("[") || entry.indexOf(':') == entry.lastIndexOf(':'));
+            return canonical(hasPort ? entry.substring(0, entry.length() - suffix.length()) : entry)
+                    .equals(canonical(host));
+        });
+    }
+
+    private static String canonical(String host) {
+        try {
+            return InetAddress.ofLiteral(host).getHostAddress();
+        } catch (IllegalArgumentException name) {
+            return host.toLowerCase(Locale.ROOT);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.synap.extension.redaction;
+
+import java.util.regex.Pattern;
+
+/** Removes invisible characters, which a program still reads. Stateless. */
+public final class InvisibleCharacterFilter {
+
+    private static final Pattern COLOUR = Pattern.compile("\\e\\[[0-9;]{0,32}[mK]");
+
+    /** With the block of tags, variation selectors, and the fillers that are letters without a shape. */
+    private static final Pattern HIDDEN = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Co}\\x{E0000}-\\x{E0FFF}"
+            + "\\x{FE00}-\\x{FE0F}\\x{180B}-\\x{180F}\\x{34F}\\x{115F}\\x{1160}\\x{3164}\\x{FFA0}&&[^\\n\\t]]");
+
+    private static final Pattern LINE_END = Pattern.compile("\\R");
+
+    private InvisibleCharacterFilter() {}
+
+    /** Without colours, control characters, controls of the direction and characters of no width. Lines end with LF. */
+    public static String of(String text) {
+        if (text.chars().allMatch(each -> (each >= ' ' && each <= '~') || each == '\n' || each == '\t')) {
+            return text;
+        }
+        String lines = LINE_END.matcher(COLOUR.matcher(text).replaceAll("")).replaceAll("\n");
+        return HIDDEN.matcher(lines).replaceAll("");
+    }
+}

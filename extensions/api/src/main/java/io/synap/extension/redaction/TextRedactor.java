@@ -1,0 +1,189 @@
+package io.synap.extension.redaction;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.synap.extension.text.BoundedRegexCompiler;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Replaces secrets and personal data with placeholders such as {@code [ip-2]}, in linear time. One instance serves one prompt or
+ * document: it gives equal values equal placeholders. Redact a text before you cut it, because half a value is not recognized.
+ * Confined to one thread.
+ */
+public final class TextRedactor {
+
+    /** Further values, and longer ones, get a placeholder without a number. */
+    private static final int VALUES_MAX = 10_000;
+
+    private static final int VALUE_CHARS_MAX = 256;
+
+    /** What can be a secret that was found elsewhere by its name. */
+    private static final Pattern WORD = Pattern.compile("[^\\s\"'=:,;()<>\\[\\]{}]{6,}+");
+
+    private static final Pattern ORDINARY = Pattern.compile("[A-Z]?[a-z]++\\.?");
+
+    private final RedactionSettings settings;
+    private final Map<String, String> placeholders = new HashMap<>();
+    private final Map<String, Integer> numbers = new HashMap<>();
+
+    public TextRedactor(RedactionSettings settings) {
+        this.settings = settings;
+    }
+
+    /** @throws IllegalArgumentException if a regular expression is invalid */
+    public static RedactionSettings settings(boolean personal, Map<String, String> regexes) {
+        Map<String, com.google.re2j.Pattern> patterns = new TreeMap<>();
+        regexes.forEach((name, regex) -> patterns.put(name, new BoundedRegexCompiler().compile(regex)));
+        return new RedactionSettings(personal, patterns);
+    }
+
+    /** With the level and the patterns of the server's configuration. */
+    public static TextRedactor of(LogProjectStore store) {
+        return new TextRedactor(store.settings().redaction());
+    }
+
+    /** Also removes what {@link InvisibleCharacterFilter} does, because such a character can hide a secret from the search. */
+    public String apply(String original) {
+        String text = InvisibleCharacterFilter.of(original);
+        String outline = SensitiveValuePattern.outline(text);
+        List<RedactionSpan> found = secrets(text, outline);
+        if (settings.personal()) {
+            SensitiveValuePattern.PERSONAL.forEach(shape -> shape.find(text, outline, found));
+        }
+        settings.patterns().forEach((kind, pattern) -> find(kind, pattern, text, found));
+        return found.isEmpty() ? text : replace(text, found);
+    }
+
+    /** A copy in which texts and names are redacted, and the values of fields with secret names are replaced as a whole. */
+    public JsonNode apply(JsonNode json) {
+        int known = numbers.getOrDefault(RedactionSpan.SECRET, 0);
+        JsonNode copy = copy(json);
+        // A secret can stand without its name before the text that names it, as in a template before its example.
+        return numbers.getOrDefault(RedactionSpan.SECRET, 0) == known ? copy : copy(json);
+    }
+
+    /** Notes the secrets of a text that is not shown, so that they are replaced in texts that were derived from it. */
+    public void learn(String original) {
+        String text = InvisibleCharacterFilter.of(original);
+        var _ = secrets(text, SensitiveValuePattern.outline(text));
+    }
+
+    private List<RedactionSpan> secrets(String text, String outline) {
+        List<RedactionSpan> found = new ArrayList<>();
+        SecretFieldFinder.find(text, found);
+        SensitiveValuePattern.SECRETS.forEach(shape -> shape.find(text, outline, found));
+        findKnown(text, found);
+        return found;
+    }
+
+    private JsonNode copy(JsonNode json) {
+        if (json instanceof ArrayNode array) {
+            return SnakeCaseJson.MAPPER
+                    .createArrayNode()
+                    .addAll(array.valueStream().map(this::copy).toList());
+        }
+        if (json instanceof ObjectNode object) {
+            ObjectNode copy = SnakeCaseJson.MAPPER.createObjectNode();
+            object.forEachEntry(
+                    (name, value) -> copy.set(apply(name), field(InvisibleCharacterFilter.of(name), value)));
+            return copy;
+        }
+        return json.isTextual() ? TextNode.valueOf(apply(json.textValue())) : json;
+    }
+
+    /** The value of a field that is kept apart from its name, such as an attribute of a record. */
+    public String apply(String name, String value) {
+        return field(InvisibleCharacterFilter.of(name), TextNode.valueOf(value)).asText();
+    }
+
+    /** How many different values of each kind were replaced. */
+    public Map<String, Integer> counts() {
+        return Map.copyOf(numbers);
+    }
+
+    private JsonNode field(String name, JsonNode value) {
+        String text = value.isValueNode() ? value.asText() : value.toString();
+        return SecretFieldFinder.isSecret(name) && SecretFieldFinder.hides(name, text)
+                ? TextNode.valueOf(placeholder(RedactionSpan.SECRET, text))
+                : copy(value);
+    }
+
+    /** A secret that was found once is also replaced where nothing marks it, unless it is an ordinary word. */
+    private void findKnown(String text, List<RedactionSpan> found) {
+        // The numbers follow the order of the text.
+        found.sort(Comparator.comparingInt(RedactionSpan::start).thenComparingInt(span -> -span.end()));
+        int end = 0;
+        for (RedactionSpan span : found) {
+            if (span.start() >= end) {
+                var _ = placeholder(RedactionSpan.SECRET, text.substring(span.start(), span.end()));
+                end = span.end();
+            }
+        }
+        Matcher word = WORD.matcher(text);
+        while (numbers.containsKey(RedactionSpan.SECRET) && word.find()) {
+            int last = text.charAt(word.end() - 1) == '.' ? word.end() - 1 : word.end();
+            String value = text.substring(word.start(), last);
+            if (placeholders.containsKey(RedactionSpan.SECRET + ' ' + value)
+                    && !ORDINARY.matcher(value).matches()) {
+                found.add(new RedactionSpan(word.start(), last, RedactionSpan.SECRET));
+            }
+        }
+    }
+
+    private static void find(String kind, com.google.re2j.Pattern pattern, String text, List<RedactionSpan> found) {
+        int group = Math.min(1, pattern.groupCount());
+        try {
+            var _ = new BoundedRegexCompiler().forEachMatch(pattern, text, match -> {
+                if (match.end(group) > match.start(group)) {
+                    found.add(new RedactionSpan(match.start(group), match.end(group), kind));
+                }
+            });
+        } catch (SynapException tooSlow) {
+            // What could not be searched does not leave.
+            found.add(new RedactionSpan(0, text.length(), kind));
+        }
+    }
+
+    /** Parts that overlap become one, of the kind of the first. */
+    private String replace(String text, List<RedactionSpan> found) {
+        found.sort(Comparator.comparingInt(RedactionSpan::start));
+        StringBuilder result = new StringBuilder();
+        int copied = 0;
+        int next = 0;
+        while (next < found.size()) {
+            RedactionSpan first = found.get(next++);
+            int end = first.end();
+            while (next < found.size() && found.get(next).start() < end) {
+                RedactionSpan other = found.get(next++);
+                // The password of a URL looks like an address together with the host, which stays.
+                boolean isHost = other.kind().equals("email") && text.startsWith("@", end);
+                end = isHost ? end : Math.max(end, other.end());
+            }
+            result.append(text, copied, first.start())
+                    .append(placeholder(first.kind(), text.substring(first.start(), end)));
+            copied = end;
+        }
+        return result.append(text, copied, text.length()).toString();
+    }
+
+    private String placeholder(String kind, String value) {
+        String key = kind + ' ' + value;
+        if (value.length() > VALUE_CHARS_MAX || (placeholders.size() >= VALUES_MAX && !placeholders.containsKey(key))) {
+            numbers.putIfAbsent(kind, 0);
+            return "[" + kind + "]";
+        }
+        return placeholders.computeIfAbsent(key, _ -> "[" + kind + "-" + numbers.merge(kind, 1, Integer::sum) + "]");
+    }
+}

@@ -1,0 +1,105 @@
+package io.synap.extension.settings;
+
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings for AI providers; the server's section {@code logs.ai} explains them. Immutable.
+ *
+ * @param defaults the choices of a project that has made none
+ */
+public record AiSettings(
+        List<Provider> providers,
+        List<String> defaults,
+        List<String> specialAddresses,
+        Duration timeout,
+        int attempts,
+        Duration retryDelay,
+        int breakerFailures,
+        Duration breakerOpen,
+        Duration cacheAge,
+        int cacheEntriesMax,
+        long cacheBytesMax) {
+    public static final AiSettings NONE = new AiSettings(
+            List.of(), List.of(), List.of(), Duration.ZERO, 1, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO, 0, 0);
+
+    private static final int CHOICES_MAX = 5;
+
+    /** The protocol of a provider, with its usual address. */
+    public enum Type {
+        OPENAI("https://api.openai.com/v1"),
+        ANTHROPIC("https://api.anthropic.com/v1"),
+        GEMINI("https://generativelanguage.googleapis.com/v1beta"),
+        OPENROUTER("https://openrouter.ai/api/v1"),
+        COMPATIBLE("");
+
+        public final String url;
+
+        Type(String url) {
+            this.url = url;
+        }
+
+        /** The environment variable with its key. {@link #COMPATIBLE} reads none. */
+        public String variable() {
+            return name() + "_API_KEY";
+        }
+    }
+
+    /**
+     * @param model empty if each choice must name one
+     * @param key empty if there is none, or if it is in {@code keyFile}
+     * @param inputPrice of a million tokens of {@code model}; NaN if it is not known, as is {@code outputPrice}
+     * @param dailyTokensMax of all its models; {@link Long#MAX_VALUE} for no limit
+     */
+    public record Provider(
+            String name,
+            Type type,
+            URI url,
+            String model,
+            String key,
+            String keyFile,
+            double inputPrice,
+            double outputPrice,
+            long dailyTokensMax) {
+        public String modelOf(String choice) {
+            return choice.equals(name) ? model : choice.substring(name.length() + 1);
+        }
+
+        public @Nullable Double cost(String used, long inputTokens, long outputTokens) {
+            double cost = (inputTokens * inputPrice + outputTokens * outputPrice) / 1e6;
+            return used.equals(model) && !Double.isNaN(cost) ? cost : null;
+        }
+
+        /** Without the key. */
+        @Override
+        public String toString() {
+            return name;
+        }
+    }
+
+    /** What is wrong with an order of choices, each {@code NAME} or {@code NAME:MODEL}. */
+    public static Optional<String> problem(List<String> choices, List<Provider> providers) {
+        if (choices.size() > CHOICES_MAX || Set.copyOf(choices).size() < choices.size()) {
+            return Optional.of("choose at most " + CHOICES_MAX + " providers, and each model once");
+        }
+        for (String choice : choices) {
+            Optional<Provider> found = providers.stream()
+                    .filter(each -> each.name().equals(choice.split(":", 2)[0]))
+                    .findFirst();
+            if (found.isEmpty()) {
+                return Optional.of("the server has no provider with this name; choose among " + providers
+                        + ", or declare it in logs.ai.providers");
+            }
+            // Gemini has the model in the path of the request.
+            String form = found.get().type() == Type.GEMINI ? "\\w[\\w.-]{0,199}" : "[\\w.:/@+~-]{1,200}";
+            if (!found.get().modelOf(choice).matches(form)) {
+                return Optional.of("the model is missing or is no name of a model; write " + found.get() + ":MODEL");
+            }
+        }
+        return Optional.empty();
+    }
+}

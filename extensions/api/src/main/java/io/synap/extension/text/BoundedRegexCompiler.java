@@ -1,0 +1,197 @@
+package io.synap.extension.text;
+
+import io.synap.logs.query.logql.GoTemplate;
+import io.synap.logs.query.logql.LogQlQuery;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Compiles the regular expressions of one request, and limits their size together. RE2/J matches in linear time, but it writes
+ * out repetitions such as <code>(a{1000}){1000}</code> without a limit. Compiling throws IllegalArgumentException for an
+ * expression that is invalid or too large. Confined to one thread; what it makes is thread-safe.
+ */
+public final class BoundedRegexCompiler {
+    /** The size of all expressions times the characters that one of them reads in a text: a few seconds at worst. */
+    private static final long WORK_MAX = 200_000_000;
+
+    /** Reading a character takes time even for the smallest expression. */
+    private static final int READ_SIZE = 50;
+
+    private static final int GROUPS_MAX = 100;
+
+    private static final int WORDS_MAX = 16;
+    private static final String SPECIAL = "\\.+*?()|[]{}^$";
+    private static final Pattern REFERENCE = Pattern.compile("\\$(\\$|\\w+|\\{\\w+\\})");
+
+    private long size;
+
+    public Pattern compile(String regex) {
+        return compile(regex, 0);
+    }
+
+    public Pattern compile(String regex, int flags) {
+        size += RegexComplexityCheck.size(regex);
+        if (size > RegexComplexityCheck.SIZE_MAX) {
+            throw new IllegalArgumentException("the regular expression is too large; use fewer or smaller repetitions");
+        }
+        try {
+            RegexComplexityCheck.checkCases(regex);
+            Pattern pattern = Pattern.compile(regex, flags);
+            if (pattern.groupCount() > GROUPS_MAX) {
+                throw new IllegalArgumentException("a regular expression can have " + GROUPS_MAX
+                        + " groups that capture; write (?:…) for the others");
+            }
+            return pattern;
+        } catch (PatternSyntaxException invalid) {
+            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        }
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT if a match could take too long */
+    public Matcher matcher(Pattern pattern, String text) {
+        checkWork(text.length());
+        return pattern.matcher(text);
+    }
+
+    private void checkWork(long characters) {
+        if (Math.max(size, READ_SIZE) * characters > WORK_MAX) {
+            throw LogQlQuery.refusal(
+                    "the regular expressions of the query take too long for a line; use simpler ones, or filter the"
+                            + " lines first");
+        }
+    }
+
+    /** Tests whether all of a text matches. A dot matches the end of a line too. */
+    public Predicate<String> whole(String regex) {
+        if (regex.equals(".*") || regex.equals(".+")) {
+            return regex.equals(".*") ? _ -> true : text -> !text.isEmpty();
+        }
+        List<String> words = words(regex);
+        if (!words.isEmpty()) {
+            return Set.copyOf(words)::contains;
+        }
+        Pattern pattern = compile(regex, Pattern.DOTALL);
+        return text -> matcher(pattern, text).matches();
+    }
+
+    /** Tests whether a part of a text matches. */
+    public Predicate<String> part(String regex) {
+        List<String> words = words(regex);
+        if (!words.isEmpty() && words.size() <= WORDS_MAX) {
+            return text -> words.stream().anyMatch(text::contains);
+        }
+        Pattern pattern = compile(regex);
+        Predicate<String> general = text -> matcher(pattern, text).find();
+        // Grafana asks in this way for a text in any case.
+        List<String> folded = regex.startsWith("(?i)") && isAscii(regex) ? words(regex.substring(4)) : List.of();
+        if (folded.size() == 1) {
+            String word = folded.getFirst().toLowerCase(Locale.ROOT);
+            return text -> isAscii(text) ? text.toLowerCase(Locale.ROOT).contains(word) : general.test(text);
+        }
+        return general;
+    }
+
+    /** The alternatives of an expression such as {@code a|b\.c}; none if it has other operators. */
+    public static List<String> words(String regex) {
+        List<String> words = new ArrayList<>();
+        StringBuilder word = new StringBuilder();
+        int next = 0;
+        while (next < regex.length()) {
+            char each = regex.charAt(next++);
+            if (each == '|') {
+                words.add(word.toString());
+                word.setLength(0);
+            } else if (each == '\\' && next < regex.length() && (SPECIAL + "-/").indexOf(regex.charAt(next)) >= 0) {
+                word.append(regex.charAt(next++));
+            } else if (SPECIAL.indexOf(each) >= 0) {
+                return List.of();
+            } else {
+                word.append(each);
+            }
+        }
+        words.add(word.toString());
+        return words;
+    }
+
+    /** Returns the number of matches. As in Go, an empty match directly after another one does not count. */
+    public long forEachMatch(Pattern pattern, String text, Consumer<Matcher> action) {
+        Matcher matcher = pattern.matcher(new Metered(text));
+        long count = 0;
+        int end = -1;
+        while (matcher.find()) {
+            if (matcher.end() > end) {
+                action.accept(matcher);
+                count++;
+            }
+            end = matcher.end();
+        }
+        return count;
+    }
+
+    /** Puts the groups of a match in place of $1, $name and ${name}. An unknown group is empty, and $$ is a dollar sign. */
+    public static String expand(String replacement, Matcher match) {
+        StringBuilder text = new StringBuilder();
+        Matcher reference = REFERENCE.matcher(replacement);
+        int next = 0;
+        while (reference.find()) {
+            String name = reference.group().substring(1).replace("{", "").replace("}", "");
+            int group = name.matches("[0-9]{1,4}")
+                    ? Integer.parseInt(name)
+                    : match.pattern().namedGroups().getOrDefault(name, Integer.MAX_VALUE);
+            String value = name.equals("$") ? name : group <= match.groupCount() ? match.group(group) : null;
+            GoTemplate.checkLength(text.append(replacement, next, reference.start())
+                    .append(value == null ? "" : value)
+                    .length());
+            next = reference.end();
+        }
+        return text.append(replacement, next, replacement.length()).toString();
+    }
+
+    private static boolean isAscii(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) > 127) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Counts the characters that are read. Each search is linear, but those for all matches of a text can be quadratic together. */
+    private final class Metered implements CharSequence {
+        private final String text;
+        private long reads;
+
+        Metered(String text) {
+            this.text = text;
+        }
+
+        @Override
+        public char charAt(int index) {
+            checkWork(++reads);
+            return text.charAt(index);
+        }
+
+        @Override
+        public int length() {
+            return text.length();
+        }
+
+        @Override
+        public CharSequence subSequence(int start, int end) {
+            return text.subSequence(start, end);
+        }
+
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
+}

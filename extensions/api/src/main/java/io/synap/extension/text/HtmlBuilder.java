@@ -1,0 +1,65 @@
+package io.synap.extension.text;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.parse.CharScanner;
+
+/** Builds HTML. Tags come only from templates, and every value is escaped. Confined to one thread. */
+public final class HtmlBuilder {
+    private static final String PLACE = "{}";
+    private static final int CODE_CHARS_MAX = 400;
+
+    private final StringBuilder html = new StringBuilder();
+
+    /** The text of a field; empty if it is null or absent. */
+    public static String text(JsonNode json, String name) {
+        return json.path(name).asText("");
+    }
+
+    /** @param template a constant, in which each {@code {}} stands for the next value. Attributes have double quotes */
+    public HtmlBuilder add(String template, Object... values) {
+        int from = 0;
+        for (Object value : values) {
+            int place = template.indexOf(PLACE, from);
+            html.append(template, from, place).append(escaped(value.toString()));
+            from = place + PLACE.length();
+        }
+        html.append(template, from, template.length());
+        return this;
+    }
+
+    /** A template or a line of a log, with its variables marked. */
+    public HtmlBuilder code(String text) {
+        String start = CharScanner.cut(text, CODE_CHARS_MAX);
+        html.append("<code>")
+                .append(escaped(start).replace("&lt;*&gt;", "<var>&lt;*&gt;</var>"))
+                .append(start.length() < text.length() ? " …" : "")
+                .append("</code>");
+        return this;
+    }
+
+    private static String escaped(String text) {
+        StringBuilder safe = new StringBuilder(text.length());
+        for (int i = 0; i < text.length(); i++) {
+            char each = text.charAt(i);
+            switch (each) {
+                case '&' -> safe.append("&amp;");
+                case '<' -> safe.append("&lt;");
+                case '>' -> safe.append("&gt;");
+                case '"' -> safe.append("&quot;");
+                case '\n', '\r', '\t' -> safe.append(each);
+                default -> safe.append(Character.isISOControl(each) || setsDirection(each) ? '\uFFFD' : each);
+            }
+        }
+        return safe.toString();
+    }
+
+    /** Such a character can make the text after it read backwards. */
+    private static boolean setsDirection(char each) {
+        return (each >= 0x202a && each <= 0x202e) || (each >= 0x2066 && each <= 0x2069);
+    }
+
+    @Override
+    public String toString() {
+        return html.toString();
+    }
+}

@@ -1,0 +1,129 @@
+package io.synap.extension.text;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/** Finds the regular expressions that RE2/J cannot compile in bounded time and memory, before it sees them. Stateless. */
+final class RegexComplexityCheck {
+    /** A character counts one. An operator counts more, because RE2/J follows a chain of them by recursion. */
+    static final int SIZE_MAX = 10_000;
+
+    private static final int UNICODE_CLASS_SIZE = 50;
+    private static final int OPERATOR_SIZE = 4;
+    private static final int DEPTH_MAX = 64;
+    private static final Pattern REPETITION = Pattern.compile("\\{(\\d{1,9})(,(\\d{0,9}))?\\}");
+    private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[msU]*i");
+    private static final Pattern ESCAPE = Pattern.compile("(?s)\\\\(?:x\\{0*([[:xdigit:]]{1,6})\\}|(.))");
+    private static final Pattern LETTER_WITHOUT_FOLD = Pattern.compile("[\\x{1c80}-\\x{1c88}]");
+    private static final Pattern RANGE_WITHOUT_FOLD = Pattern.compile("[\\x00-\\x{1c88}]-[\\x{1c80}-\\x{10ffff}]");
+
+    private RegexComplexityCheck() {}
+
+    /**
+     * RE2/J 1.8 never ends its search for the other cases of the letters U+1C80 to U+1C88, which Java knows and its tables do not.
+     *
+     * @throws IllegalArgumentException if the expression ignores case and has one of them, also within a range
+     */
+    static void checkCases(String regex) {
+        int next = IGNORES_CASE.matcher(regex).find() ? 0 : regex.length();
+        while (next < regex.length()) {
+            int end = Math.min(itemEnd(regex, next), regex.length());
+            String item = unescaped(regex.substring(next, end));
+            if (LETTER_WITHOUT_FOLD.matcher(item).find()
+                    || RANGE_WITHOUT_FOLD.matcher(item).find()) {
+                throw new IllegalArgumentException(
+                        "with (?i), a regular expression cannot have the letters U+1C80 to U+1C88 or a range that"
+                                + " includes them; use a class such as [^[:ascii:]]");
+            }
+            next = end;
+        }
+    }
+
+    private static String unescaped(String item) {
+        StringBuilder text = new StringBuilder();
+        Matcher escape = ESCAPE.matcher(item);
+        int next = 0;
+        while (escape.find()) {
+            String digits = escape.group(1);
+            text.append(item, next, escape.start())
+                    .appendCodePoint(
+                            digits == null
+                                    ? escape.group(2).codePointAt(0)
+                                    : Math.min(Integer.parseInt(digits, 16), Character.MAX_CODE_POINT));
+            next = escape.end();
+        }
+        return text.append(item, next, item.length()).toString();
+    }
+
+    /** An upper estimate of the compiled size. It stops counting above the limit. */
+    static long size(String regex) {
+        Deque<Long> groupStarts = new ArrayDeque<>();
+        long size = 0;
+        long operand = 0;
+        int next = 0;
+        while (next < regex.length() && size <= SIZE_MAX) {
+            char each = regex.charAt(next);
+            int end = itemEnd(regex, next);
+            long added = "()|*+?^$".indexOf(each) >= 0 || regex.startsWith("\\b", next) || regex.startsWith("\\B", next)
+                    ? OPERATOR_SIZE
+                    : 1;
+            long tables = UNICODE_CLASS_SIZE
+                    * (regex.substring(next, Math.min(end, regex.length())).split("\\\\[pP]", -1).length - 1L);
+            added += tables;
+            var repetition =
+                    REPETITION.matcher(each == '{' ? regex.substring(next, Math.min(regex.length(), next + 22)) : "");
+            if (repetition.lookingAt()) {
+                long least = Long.parseLong(repetition.group(1));
+                String upper = repetition.group(3);
+                long most =
+                        upper == null ? least : upper.isEmpty() ? least + 1 : Math.max(least, Long.parseLong(upper));
+                added = operand * Math.max(0, most - 1) + (most - least) * OPERATOR_SIZE;
+                operand += added;
+                end = next + repetition.end();
+            } else if (each == '(' && end == next + 1) {
+                groupStarts.push(size);
+            } else if (each == ')' && !groupStarts.isEmpty()) {
+                operand = size + added - groupStarts.pop();
+            } else if ("(*+?".indexOf(each) >= 0 || regex.startsWith("\\Q", next)) {
+                // A repetition after flags or an empty quotation applies to what is before them.
+                added = Math.max(added, end - next);
+                operand += added;
+            } else {
+                operand = added - tables;
+            }
+            size += groupStarts.size() > DEPTH_MAX ? SIZE_MAX : added;
+            next = end;
+        }
+        return size;
+    }
+
+    /** The end of the character, escape, class or setting of flags that starts here. */
+    private static int itemEnd(String regex, int start) {
+        if (regex.startsWith("\\Q", start)) {
+            int end = regex.indexOf("\\E", start);
+            return end < 0 ? regex.length() : end + 2;
+        }
+        if (regex.startsWith("\\x{", start)) {
+            return Math.max(start + 2, regex.indexOf('}', start) + 1);
+        }
+        if (regex.startsWith("(?", start)) {
+            int end = start + 2;
+            while (end < regex.length() && "imsU-".indexOf(regex.charAt(end)) >= 0) {
+                end++;
+            }
+            return regex.startsWith(")", end) ? end + 1 : start + 1;
+        }
+        if (regex.charAt(start) != '[') {
+            return start + (regex.charAt(start) == '\\' ? 2 : 1);
+        }
+        int first = start + (regex.startsWith("[^", start) ? 2 : 1);
+        int next = first;
+        while (next < regex.length() && (next == first || regex.charAt(next) != ']')) {
+            int nameEnd = regex.startsWith("[:", next) ? regex.indexOf(":]", next) : -1;
+            next = nameEnd >= 0 ? nameEnd + 2 : next + (regex.charAt(next) == '\\' ? 2 : 1);
+        }
+        return next + 1;
+    }
+}

@@ -1,0 +1,244 @@
+package io.synap.jobs;
+
+import com.cronutils.model.definition.CronDefinitionBuilder;
+import com.cronutils.model.field.CronField;
+import com.cronutils.model.field.CronFieldName;
+import com.cronutils.model.field.constraint.FieldConstraints;
+import com.cronutils.model.field.expression.And;
+import com.cronutils.model.field.expression.Between;
+import com.cronutils.model.field.expression.Every;
+import com.cronutils.model.field.expression.FieldExpression;
+import com.cronutils.model.field.expression.On;
+import com.cronutils.parser.CronParser;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.alerting.notification.AlertMatch;
+import java.time.DateTimeException;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
+import java.util.BitSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * The ticks of a cron expression in a time zone, by the rules of Vixie cron. Times are milliseconds since 1970. Immutable.
+ *
+ * <p>cron-utils parses the expression. Its search for the next time is not used, because it has other rules for daylight saving.
+ */
+final class CronExpression {
+    static final long NEVER = Long.MAX_VALUE;
+
+    private static final int CHARS_MAX = 200;
+    /** February 29 falls on each day of the week within 40 years. */
+    private static final int YEARS_MAX = 41;
+    /** A greater change of the offset moves the date line, and is not made up for. */
+    private static final Duration SHIFT_MAX = Duration.ofHours(3);
+
+    private static final Map<String, String> NICKNAMES = Map.of(
+            "@yearly",
+            "0 0 1 1 *",
+            "@annually",
+            "0 0 1 1 *",
+            "@monthly",
+            "0 0 1 * *",
+            "@weekly",
+            "0 0 * * 0",
+            "@daily",
+            "0 0 * * *",
+            "@midnight",
+            "0 0 * * *",
+            "@hourly",
+            "0 * * * *");
+    private static final Pattern PART = Pattern.compile("(\\*|(\\d{1,2}|[A-Z]{3})(-(\\d{1,2}|[A-Z]{3}))?)(/\\d{1,2})?");
+    private static final CronParser PARSER = new CronParser(CronDefinitionBuilder.defineCron()
+            .withSeconds()
+            .withStrictRange()
+            .and()
+            .withMinutes()
+            .withStrictRange()
+            .and()
+            .withHours()
+            .withStrictRange()
+            .and()
+            .withDayOfMonth()
+            .withStrictRange()
+            .and()
+            .withMonth()
+            .withStrictRange()
+            .and()
+            .withDayOfWeek()
+            .withValidRange(0, 7)
+            .withMondayDoWValue(1)
+            .withStrictRange()
+            .and()
+            .instance());
+
+    private final BitSet seconds;
+    private final BitSet minutes;
+    private final BitSet hours;
+    private final BitSet days;
+    private final BitSet months;
+    private final BitSet weekdays;
+    private final boolean eitherDay;
+    /** Whether it names times of the day, as opposed to following the clock. */
+    private final boolean fixed;
+
+    private final ZoneRules zone;
+
+    private CronExpression(String[] fields, ZoneId zone) {
+        com.cronutils.model.Cron parsed = PARSER.parse(String.join(" ", fields));
+        seconds = values(parsed.retrieve(CronFieldName.SECOND));
+        minutes = values(parsed.retrieve(CronFieldName.MINUTE));
+        hours = values(parsed.retrieve(CronFieldName.HOUR));
+        days = values(parsed.retrieve(CronFieldName.DAY_OF_MONTH));
+        months = values(parsed.retrieve(CronFieldName.MONTH));
+        weekdays = values(parsed.retrieve(CronFieldName.DAY_OF_WEEK));
+        weekdays.set(DayOfWeek.SUNDAY.getValue(), weekdays.get(0) || weekdays.get(DayOfWeek.SUNDAY.getValue()));
+        eitherDay = !fields[3].startsWith("*") && !fields[5].startsWith("*");
+        fixed = !fields[1].startsWith("*") && !fields[2].startsWith("*");
+        this.zone = zone.getRules();
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT */
+    static CronExpression of(String expression, String timeZone) {
+        String text = NICKNAMES.getOrDefault(expression.strip().toLowerCase(Locale.ROOT), expression.strip());
+        int count = text.split("[ \\t]+", -1).length;
+        if (expression.length() > CHARS_MAX || count < 5 || count > 6) {
+            throw ExtensionRequest.invalid("cron must have five fields, or six with seconds first, in at most "
+                    + CHARS_MAX + " characters; or be one of " + String.join(", ", new TreeSet<>(NICKNAMES.keySet())));
+        }
+        String[] fields =
+                ((count == 5 ? "0 " : "") + text).toUpperCase(Locale.ROOT).split("[ \\t]+", -1);
+        // The parser ignores some text that it does not understand.
+        for (String part : String.join(",", fields).split(",", -1)) {
+            if (!PART.matcher(part).matches()) {
+                throw ExtensionRequest.invalid("cron has '" + AlertMatch.line(part)
+                        + "'; a field is a list of *, values and ranges, each with an optional /step");
+            }
+        }
+        // It reads SUN as 7, which is right only at the end of a range.
+        fields[5] = fields[5].replaceAll("(?<!-)SUN", "0").replace("0-SUN", "0-0");
+        try {
+            return new CronExpression(fields, ZoneId.of(timeZone));
+        } catch (DateTimeException unknown) {
+            throw ExtensionRequest.invalid("time_zone must be a zone such as UTC, Europe/Berlin or +02:00");
+        } catch (IllegalArgumentException wrong) {
+            throw ExtensionRequest.invalid("cron is not valid: " + wrong.getMessage());
+        }
+    }
+
+    private static BitSet values(CronField field) {
+        BitSet values = new BitSet();
+        add(field.getExpression(), 1, field.getConstraints(), values);
+        return values;
+    }
+
+    private static void add(FieldExpression expression, int step, FieldConstraints range, BitSet to) {
+        switch (expression) {
+            case And list -> list.getExpressions().forEach(each -> add(each, 1, range, to));
+            case Every every
+            when every.getExpression() instanceof On start ->
+                add(
+                        start.getTime().getValue(),
+                        range.getEndRange(),
+                        every.getPeriod().getValue(),
+                        to);
+            case Every every -> add(every.getExpression(), every.getPeriod().getValue(), range, to);
+            case Between between ->
+                add(
+                        (Integer) between.getFrom().getValue(),
+                        (Integer) between.getTo().getValue(),
+                        step,
+                        to);
+            case On one -> to.set(one.getTime().getValue());
+            default -> add(range.getStartRange(), range.getEndRange(), step, to);
+        }
+    }
+
+    private static void add(int first, int last, int step, BitSet to) {
+        if (step < 1 || first > last) {
+            throw new IllegalArgumentException("a range must ascend, and a step must be at least 1");
+        }
+        IntStream.iterate(first, value -> value <= last, value -> value + step).forEach(to::set);
+    }
+
+    /** The first tick after this time, or {@link #NEVER}. */
+    long next(long afterMillis) {
+        Instant from = Instant.ofEpochSecond(Math.floorDiv(afterMillis, 1000) + 1);
+        LocalDate end = LocalDate.ofInstant(from, ZoneOffset.UTC).plusYears(YEARS_MAX);
+        // Each round searches a period with one offset.
+        while (true) {
+            ZoneOffset offset = zone.getOffset(from);
+            LocalDateTime local = LocalDateTime.ofInstant(from, offset);
+            ZoneOffsetTransition last = zone.previousTransition(from.plusSeconds(1));
+            if (fixed && last != null && last.getDuration().abs().compareTo(SHIFT_MAX) < 0) {
+                // Continues where the clock stood before the change: skipped times are due, repeated ones are not.
+                boolean skipped = last.isGap() && last.getInstant().equals(from);
+                local = skipped || local.isBefore(last.getDateTimeBefore()) ? last.getDateTimeBefore() : local;
+            }
+            Optional<Instant> tick = match(local, end).map(time -> time.toInstant(offset));
+            ZoneOffsetTransition change = zone.nextTransition(from);
+            if (tick.isEmpty() || change == null || tick.get().isBefore(change.getInstant())) {
+                return Math.max(
+                        from.toEpochMilli(), tick.map(Instant::toEpochMilli).orElse(NEVER));
+            }
+            from = change.getInstant();
+        }
+    }
+
+    private Optional<LocalDateTime> match(LocalDateTime from, LocalDate end) {
+        LocalDateTime time = from;
+        while (time.toLocalDate().isBefore(end)) {
+            if (!isDay(time.toLocalDate())) {
+                time = time.truncatedTo(ChronoUnit.DAYS).plusDays(1);
+            } else if (!hours.get(time.getHour())) {
+                time = time.truncatedTo(ChronoUnit.HOURS).plusHours(1);
+            } else if (!minutes.get(time.getMinute())) {
+                time = time.truncatedTo(ChronoUnit.MINUTES).plusMinutes(1);
+            } else if (!seconds.get(time.getSecond())) {
+                time = time.plusSeconds(1);
+            } else {
+                return Optional.of(time);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private boolean isDay(LocalDate date) {
+        boolean day = days.get(date.getDayOfMonth());
+        boolean weekday = weekdays.get(date.getDayOfWeek().getValue());
+        return months.get(date.getMonthValue()) && (eitherDay ? day || weekday : day && weekday);
+    }
+
+    /** The ticks after the first time, up to and including the second. */
+    LongStream ticks(long afterMillis, long lastMillis) {
+        return LongStream.iterate(next(afterMillis), tick -> tick <= lastMillis && tick != NEVER, this::next);
+    }
+
+    /** The earliest time in this period after which the period has at most so many ticks. It does not visit the earlier ticks. */
+    long beforeLast(int count, long afterMillis, long lastMillis) {
+        long low = afterMillis;
+        long high = lastMillis;
+        while (low < high) {
+            long middle = low + (high - low) / 2;
+            if (ticks(middle, lastMillis).limit(count + 1L).count() > count) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+}

@@ -1,0 +1,114 @@
+package io.synap.jobs;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.http.WebhookClient;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.Sha256;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.queue.Delivery;
+import io.synap.client.queue.StoredMessage;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+
+/** Executes webhooks and built-in jobs. Thread-safe. */
+final class JobExecutor {
+
+    private static final Duration FULL_PAUSE = Duration.ofSeconds(1);
+
+    private final LogProjectStore store;
+    private final JobStore jobStore;
+    private final JobRunHistory runs;
+    private final MaintenanceJobs maintenanceJobs;
+    private final WebhookClient webhooks;
+
+    JobExecutor(
+            LogProjectStore store,
+            JobStore jobStore,
+            JobRunHistory runs,
+            MaintenanceJobs maintenanceJobs,
+            WebhookClient webhooks) {
+        this.store = store;
+        this.jobStore = jobStore;
+        this.runs = runs;
+        this.maintenanceJobs = maintenanceJobs;
+        this.webhooks = webhooks;
+    }
+
+    void handle(String typeId, Delivery<byte[]> delivery) throws IOException, InterruptedException {
+        JobType type = jobStore.with(contents -> JobTypeRegistry.find(contents, typeId));
+        JobRun run = whenRoom(contents -> begin(contents, type, delivery));
+        // The right to publish must not be enough to make the server act.
+        if (!run.digest().equals(Sha256.hex(delivery.payload()))) {
+            throw new SynapException(
+                    ErrorCode.JOB_REFUSED,
+                    "the message is no job of the history; start jobs of this type with jobs.run or a schedule");
+        }
+        if (run.is(JobRun.COMPLETED)) {
+            return;
+        }
+        Object result = type.handler().equals(JobType.WEBHOOK)
+                ? Map.of(
+                        "status",
+                        webhooks.post(
+                                URI.create(type.url()),
+                                type.secret(),
+                                run.id(),
+                                delivery.payload(),
+                                Duration.ofMillis(type.timeoutMs())))
+                : maintenanceJobs.run(
+                        BuiltInJobType.valueOf(typeId),
+                        SnakeCaseJson.read(delivery.payload(), JsonNode.class).path("payload"));
+        var _ = whenRoom(contents -> {
+            complete(contents, type, run.id(), result);
+            return true;
+        });
+    }
+
+    /** Waits while the disk or the memory is full, for at most the longest timeout. The job keeps its attempts meanwhile. */
+    private <T> T whenRoom(Function<JobStore.Contents, T> change) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + JobTypeCommands.TIMEOUT_MAX.toNanos();
+        while (true) {
+            try {
+                return jobStore.with(change);
+            } catch (SynapClientException refused) {
+                boolean isFull = refused.is(ErrorCode.DISK_FULL) || refused.is(ErrorCode.OUT_OF_MEMORY);
+                if (!isFull || System.nanoTime() - deadlineNanos > 0) {
+                    throw refused;
+                }
+            }
+            LockSupport.parkNanos(FULL_PAUSE.toNanos());
+            if (Thread.interrupted()) {
+                throw new InterruptedException("the server does not execute jobs any more");
+            }
+        }
+    }
+
+    private void complete(JobStore.Contents contents, JobType type, String id, Object result) {
+        long now = store.clock().millis();
+        contents.find(JobRun.class, id)
+                .map(run ->
+                        run.with(run.state().as(JobRun.COMPLETED, run.state().error(), now)))
+                .ifPresent(run -> runs.save(
+                        contents,
+                        type,
+                        List.of(run),
+                        List.of(new JobStore.Result(id, SnakeCaseJson.MAPPER.valueToTree(result)))));
+    }
+
+    private JobRun begin(JobStore.Contents contents, JobType type, Delivery<byte[]> delivery) {
+        StoredMessage message = runs.peek(type, delivery.messageId())
+                .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
+                .message();
+        JobRun run = runs.present(contents, type, message);
+        runs.save(contents, type, List.of(run), List.of());
+        return run;
+    }
+}

@@ -1,0 +1,31 @@
+package io.synap.jobs;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Omits reply fields that have no value, or that the caller may not read. Stateless. */
+final class JobReplyFilter {
+    private JobReplyFilter() {}
+
+    static @Nullable Long orNull(long millis) {
+        return millis == 0 || millis == CronExpression.NEVER ? null : millis;
+    }
+
+    /** A caller that may not read the type gets only these fields. */
+    static ObjectNode to(ExtensionRequest request, String type, ObjectNode json, List<String> fields) {
+        return request.caller().mayQueue(ProjectPermission.READ, JobType.queue(type)) ? json : json.retain(fields);
+    }
+
+    /** The fields of an answer that {@link #to} can shorten to these. */
+    static String optional(String shown, List<String> kept) {
+        return shown.replaceAll("\\b(?!(?:" + String.join("|", kept) + "):)(\\w+):", "$1?:");
+    }
+
+    /** Removes nulls and empty texts. */
+    static ObjectNode compact(ObjectNode json) {
+        return json.removeIf(value -> value.isNull() || "".equals(value.textValue()));
+    }
+}

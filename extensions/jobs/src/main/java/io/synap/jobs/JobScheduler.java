@@ -1,0 +1,158 @@
+package io.synap.jobs;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Publishes the ticks of schedules. Each commit moves a schedule past exactly the ticks that it publishes. Thread-safe. */
+final class JobScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(JobScheduler.class);
+    /** A server that runs only for a moment stores nothing for the default schedules. */
+    private static final Duration DEFAULTS_DELAY = Duration.ofMinutes(5);
+
+    private final LogProjectStore store;
+    private final JobStore jobStore;
+    private final JobRunHistory runs;
+    /** Why a schedule cannot publish, by its id. */
+    private final Map<String, String> errors = new ConcurrentHashMap<>();
+    /** They count until a schedule with their id is stored. */
+    private volatile List<JobSchedule> defaults = List.of();
+
+    JobScheduler(LogProjectStore store, JobStore jobStore, JobRunHistory runs) {
+        this.store = store;
+        this.jobStore = jobStore;
+        this.runs = runs;
+    }
+
+    private List<JobSchedule> defaults() {
+        if (defaults.isEmpty()) {
+            long now = store.clock().millis();
+            defaults = Stream.of(BuiltInJobType.values())
+                    .map(each -> JobSchedule.of(each.name(), each.name(), each.cron(), now)
+                            .after(
+                                    now + DEFAULTS_DELAY.toMillis(),
+                                    store.settings().jobs().defaultsPaused()))
+                    .toList();
+        }
+        return defaults;
+    }
+
+    List<JobSchedule> all(JobStore.Contents contents) {
+        return Stream.concat(
+                        contents.list(JobSchedule.class).stream(),
+                        defaults().stream()
+                                .filter(each -> contents.find(JobSchedule.class, each.id())
+                                        .isEmpty()))
+                .toList();
+    }
+
+    Optional<JobSchedule> find(JobStore.Contents contents, String id) {
+        return contents.find(JobSchedule.class, id)
+                .or(() ->
+                        defaults().stream().filter(each -> each.id().equals(id)).findFirst());
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the job store has no memory for a further schedule */
+    void requireCapacity(JobStore.Contents contents) {
+        if (!runs.freeHistory(contents)) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED, "schedules and waiting jobs fill their share of logs.stored_bytes_max");
+        }
+    }
+
+    /** Empty if nothing holds the schedule up. */
+    String error(JobSchedule schedule) {
+        return schedule.position().afterMs() > store.clock().millis() + DEFAULTS_DELAY.toMillis()
+                ? "the clock was set back, and the schedule waits until it has caught up"
+                : errors.getOrDefault(schedule.id(), "");
+    }
+
+    /** Publishes what is due, and returns the milliseconds until the next tick. */
+    long publishDue() {
+        long now = store.clock().millis();
+        List<JobSchedule> active =
+                jobStore.with(this::all).stream().filter(each -> !each.paused()).toList();
+        errors.keySet().retainAll(active.stream().map(JobSchedule::id).collect(Collectors.toSet()));
+        long next = CronExpression.NEVER;
+        for (JobSchedule schedule : active) {
+            long tick = schedule.position().nextMs();
+            next = Math.min(next, tick <= now ? attempt(schedule.id()) : tick);
+        }
+        return next == CronExpression.NEVER ? next : next - store.clock().millis();
+    }
+
+    private long attempt(String id) {
+        try {
+            boolean hasProjects =
+                    !store.catalogue().list(MetadataStore.PROJECTS).isEmpty();
+            long next = jobStore.with(contents -> find(contents, id)
+                    // The default jobs must not make a server start the analysis that has only looked at it.
+                    .filter(schedule -> !schedule.paused() && (hasProjects || !contents.isEmpty()))
+                    .map(schedule -> advance(contents, schedule))
+                    .orElse(CronExpression.NEVER));
+            errors.remove(id);
+            return next;
+        } catch (SynapException | SynapClientException failed) {
+            String why = String.valueOf(failed.getMessage());
+            if (!why.equals(errors.put(id, why)) && !Thread.currentThread().isInterrupted()) {
+                LOG.warn("the schedule {} cannot publish its job, and tries again: {}", id, why);
+            }
+            return CronExpression.NEVER;
+        }
+    }
+
+    /** Returns the next tick. */
+    private long advance(JobStore.Contents contents, JobSchedule schedule) {
+        JobType type = JobTypeRegistry.find(contents, schedule.type());
+        long room = Math.min(JobRunHistory.BATCH_MAX, runs.requireCapacity(contents, type));
+        long now = store.clock().millis();
+        CronExpression cron = schedule.ticks();
+        JobSchedule.Position before = schedule.position();
+        long after = cron.beforeLast(schedule.missedKept(), before.afterMs(), now - schedule.lateMsMax());
+        long[] ticks = cron.ticks(after, now).limit(room).toArray();
+        JsonNode payload = schedule.payloadJson();
+        List<PendingJob> jobs = LongStream.of(ticks)
+                // An earlier schedule with this id has published it, before the clock was set back.
+                .filter(tick ->
+                        contents.find(JobRun.class, schedule.runId(tick)).isEmpty())
+                .mapToObj(tick -> PendingJob.of(
+                        schedule.runId(tick),
+                        type.id(),
+                        payload,
+                        new PendingJob.Cause(schedule.id(), tick, "", "", CompletionNotifier.Recipient.NOBODY),
+                        now,
+                        schedule.due(tick)))
+                .toList();
+        boolean hasMissed = after > before.afterMs();
+        long reached = ticks.length == 0 ? after : ticks[ticks.length - 1];
+        JobSchedule.Position position = new JobSchedule.Position(
+                reached,
+                cron.next(reached),
+                ticks.length == 0 ? before.lastTickMs() : reached,
+                hasMissed ? after : before.lastMissedMs());
+        runs.publish(contents, type, jobs, List.of(schedule.at(position, false)));
+        if (hasMissed) {
+            LOG.warn(
+                    "the schedule {} has missed its ticks from {} to {}",
+                    schedule.id(),
+                    Instant.ofEpochMilli(before.nextMs()),
+                    Instant.ofEpochMilli(after));
+        }
+        return position.nextMs();
+    }
+}

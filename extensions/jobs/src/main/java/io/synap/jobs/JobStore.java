@@ -1,0 +1,322 @@
+package io.synap.jobs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.SynapClient;
+import io.synap.client.codec.Codec;
+import io.synap.client.queue.QueueStats;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.room.RoomSettings;
+import io.synap.client.room.Rooms;
+import io.synap.client.transport.Caller;
+import io.synap.client.transport.Durability;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores job types, schedules and runs in a compacted room, with a copy on the heap. Thread-safe; its methods wait for
+ * the server.
+ *
+ * <p>A commit is one transaction with the messages that it publishes. The transaction watches the room, so the server refuses it
+ * if another leader has written since the copy was read.
+ */
+public final class JobStore {
+    public static final String ROOM = ProjectRooms.PREFIX + "jobs";
+
+    /** That are on their way at once. */
+    private static final int REMOVALS_MAX = 100;
+
+    /** What the room stores, with the key {@code KIND/ID}. */
+    interface Item {
+        String id();
+    }
+
+    /** The result of the run with this id. It is not kept on the heap. */
+    record Result(String id, JsonNode value) implements Item {}
+
+    /**
+     * The counters of a type's queue that the history reflects.
+     *
+     * @param reported deliveries since then that the history knows from reports of workers
+     * @param exact whether they did not change while the messages were read
+     */
+    record Seen(String id, QueueStats.Counts counts, long inFlight, long reported, boolean exact) implements Item {}
+
+    /** The runs of a type that have a bound of their own. */
+    enum Group {
+        OPEN,
+        DEAD,
+        ENDED
+    }
+
+    private static final Map<Class<? extends Item>, String> KINDS = Map.of(
+            JobType.class,
+            "type",
+            JobSchedule.class,
+            "schedule",
+            JobRun.class,
+            "run",
+            Result.class,
+            "result",
+            Seen.class,
+            "seen");
+
+    private record Stored(long offset, @Nullable Item item) {}
+
+    private final SynapClient client;
+    private final SynapClient durable;
+    private final BlockingRooms<byte[]> rooms;
+    private final Contents contents = new Contents();
+
+    JobStore(SynapClient client) {
+        this.client = client;
+        durable = client.durable(Durability.DISK);
+        rooms = client.rooms(Codec.bytes()).blocking();
+    }
+
+    /** Runs calls on the present contents, without other changes between them. */
+    synchronized <T> T with(Function<Contents, T> calls) {
+        contents.refresh();
+        return calls.apply(contents);
+    }
+
+    void use(Consumer<Contents> calls) {
+        var _ = with(present -> {
+            calls.accept(present);
+            return present;
+        });
+    }
+
+    private static SynapException leaderChanged() {
+        return new SynapException(ErrorCode.OVERLOADED, "the leader has changed; try again");
+    }
+
+    private static String key(Class<?> kind, String id) {
+        return KINDS.get(kind) + "/" + id;
+    }
+
+    /** The copy. Confined to the job store's lock. */
+    final class Contents {
+        private final NavigableMap<String, Stored> items = new TreeMap<>();
+        /** By type and group, in the order of their last change. */
+        private final Map<String, Map<String, JobRun>> groups = new HashMap<>();
+
+        private long epoch;
+        private long nextOffset;
+        private String lastStreamId = "0-0";
+
+        boolean isEmpty() {
+            return items.isEmpty();
+        }
+
+        <T extends Item> Optional<T> find(Class<T> kind, String id) {
+            return Optional.ofNullable(items.get(key(kind, id)))
+                    .map(Stored::item)
+                    .map(kind::cast);
+        }
+
+        <T extends Item> List<T> list(Class<T> kind) {
+            return items.subMap(key(kind, ""), key(kind, "\uffff")).values().stream()
+                    .map(stored -> kind.cast(Objects.requireNonNull(stored.item())))
+                    .toList();
+        }
+
+        /** A view. */
+        Collection<JobRun> runs(String type, Group group) {
+            return groups.getOrDefault(type + "/" + group, Map.of()).values();
+        }
+
+        Optional<JsonNode> result(String run) {
+            return Optional.ofNullable(items.get(key(Result.class, run)))
+                    .map(stored -> SnakeCaseJson.readExactly(
+                                    rooms.get(ROOM, stored.offset()).value(), Result.class)
+                            .value());
+        }
+
+        /**
+         * Stores items and publishes jobs with their runs, all or nothing, and returns when they are on disk. A queue can still
+         * refuse a message, if a client has filled or deleted it a moment ago.
+         *
+         * @return for each job the answer of its queue: {@code message_id} or {@code error}
+         * @throws SynapException OVERLOADED if another leader has written
+         */
+        List<Value> commit(List<? extends Item> changed, List<PendingJob> jobs) {
+            createRoom();
+            List<Item> all = new ArrayList<>(changed);
+            ArrayNode commands = SnakeCaseJson.MAPPER.createArrayNode();
+            for (PendingJob job : jobs) {
+                all.add(job.run());
+                commands.addObject().put("command", "queue.publish").set("payload", job.publication());
+            }
+            ArrayNode events = commands.addObject()
+                    .put("command", "stream.mpublish")
+                    .putObject("payload")
+                    .put("room", ROOM)
+                    .putArray("events");
+            all.forEach(item -> events.addObject()
+                    .put("event", KINDS.get(item.getClass()))
+                    .put("key", key(item.getClass(), item.id()))
+                    .put("data", new String(SnakeCaseJson.write(item), UTF_8)));
+            Value answer = Caller.await(durable.command(
+                    "transaction.run",
+                    Arguments.none()
+                            .json("commands", commands.toString())
+                            .object("watch_rooms", Arguments.none().integer(ROOM, nextOffset))));
+            if (!answer.get("success").flag()) {
+                throw leaderChanged();
+            }
+            List<Value> results = answer.get("results").elements();
+            Value stored = results.getLast();
+            if (!stored.get("code").isNull()) {
+                throw new SynapException(
+                        ErrorCode.valueOf(stored.get("code").text()),
+                        stored.get("error").text());
+            }
+            refresh();
+            return results.subList(0, jobs.size());
+        }
+
+        /**
+         * Stores history without waiting for the disk. It is as durable as the acknowledgements that it reflects. It is no
+         * transaction, because full memory refuses those; its stream ids are refused if another leader has written.
+         */
+        void record(List<? extends Item> changed) {
+            List<NewEvent<byte[]>> events = new ArrayList<>();
+            for (Item item : changed) {
+                events.add(NewEvent.of(SnakeCaseJson.write(item))
+                        .type(Objects.requireNonNull(KINDS.get(item.getClass())))
+                        .key(key(item.getClass(), item.id()))
+                        .streamId(ProjectRooms.part(lastStreamId, 0) + "-"
+                                + (ProjectRooms.part(lastStreamId, 1) + 1 + events.size())));
+            }
+            createRoom();
+            if (!ProjectRooms.unless(ErrorCode.EVENT_ID_TOO_SMALL, () -> rooms.publishAll(ROOM, events))) {
+                throw leaderChanged();
+            }
+            refresh();
+        }
+
+        private void createRoom() {
+            if (epoch == 0) {
+                rooms.getOrCreate(ROOM, RoomSettings.unchanged().compactByKey(true));
+            }
+        }
+
+        /** Changes a run in the copy only, with what can be found out again. */
+        void note(JobRun run) {
+            String key = key(JobRun.class, run.id());
+            put(key, new Stored(Objects.requireNonNull(items.get(key)).offset(), run));
+        }
+
+        /** Returns when that is on disk. */
+        void remove(Class<? extends Item> kind, String id) {
+            remove(durable, List.of(key(kind, id)));
+        }
+
+        /** Removes runs with their results, without waiting for the disk. */
+        void remove(List<JobRun> runs) {
+            for (Class<?> kind : List.of(Result.class, JobRun.class)) {
+                remove(client, runs.stream().map(run -> key(kind, run.id())).toList());
+            }
+        }
+
+        /** Sends a batch at once, because in a cluster each answer waits for a majority, and all jobs wait for the lock. */
+        private void remove(SynapClient writer, List<String> keys) {
+            Rooms<byte[]> target = writer.rooms(Codec.bytes());
+            keys.stream()
+                    .filter(items::containsKey)
+                    .gather(Gatherers.windowFixed(REMOVALS_MAX))
+                    .forEach(batch -> {
+                        batch.stream()
+                                .map(key -> target.remove(
+                                        ROOM,
+                                        Objects.requireNonNull(items.get(key)).offset()))
+                                .toList()
+                                .forEach(Caller::await);
+                        batch.forEach(key -> ungroup(items.remove(key)));
+                    });
+        }
+
+        private void put(String key, Stored stored) {
+            ungroup(items.put(key, stored));
+            if (stored.item() instanceof JobRun run) {
+                groups.computeIfAbsent(group(run), _ -> new LinkedHashMap<>()).put(run.id(), run);
+            }
+        }
+
+        private void ungroup(@Nullable Stored stored) {
+            if (stored != null && stored.item() instanceof JobRun run) {
+                groups.computeIfPresent(group(run), (_, runs) -> {
+                    runs.remove(run.id());
+                    return runs.isEmpty() ? null : runs;
+                });
+            }
+        }
+
+        private static String group(JobRun run) {
+            return run.type() + "/" + (run.isOpen() ? Group.OPEN : run.is(JobRun.DEAD) ? Group.DEAD : Group.ENDED);
+        }
+
+        /** Reads what was appended, and everything if another server has removed something. */
+        private void refresh() {
+            boolean exists = ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> {
+                RoomInfo room = rooms.info(ROOM);
+                if (room.epoch() == epoch && room.nextOffset() > nextOffset) {
+                    read(From.offset(Math.max(nextOffset, room.firstOffset())));
+                }
+                if (room.epoch() != epoch || room.nextOffset() < nextOffset || room.length() != items.size()) {
+                    clear();
+                    read(From.first());
+                }
+                epoch = room.epoch();
+                nextOffset = room.nextOffset();
+                lastStreamId = room.lastStreamId();
+            });
+            if (!exists) {
+                clear();
+            }
+        }
+
+        private void clear() {
+            items.clear();
+            groups.clear();
+            epoch = 0;
+            nextOffset = 0;
+        }
+
+        private void read(From from) {
+            ProjectRooms.events(rooms, ROOM, from).forEach(event -> {
+                Item item = KINDS.entrySet().stream()
+                        .filter(kind ->
+                                kind.getKey() != Result.class && event.type().equals(Optional.of(kind.getValue())))
+                        .findFirst()
+                        .<Item>map(kind -> SnakeCaseJson.read(event.value(), kind.getKey()))
+                        .orElse(null);
+                put(event.key().orElse(""), new Stored(event.offset(), item));
+            });
+        }
+    }
+}

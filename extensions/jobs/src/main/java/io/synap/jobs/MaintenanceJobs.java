@@ -1,0 +1,158 @@
+package io.synap.jobs;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogProjectDefinition;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/** Implements the built-in jobs. Thread-safe. */
+final class MaintenanceJobs {
+    private static final String DAYS = "days";
+    private static final String DELETED_DAYS = "deleted_days";
+    private static final int DAYS_KEPT = 30;
+    private static final int DAYS_MAX = 36_500;
+    private static final Duration BACKLOG_AGE_MAX = Duration.ofMinutes(5);
+
+    private final LogProjectStore store;
+    private final JobStore jobStore;
+    private final JobService.Parts parts;
+
+    MaintenanceJobs(LogProjectStore store, JobStore jobStore, JobService.Parts parts) {
+        this.store = store;
+        this.jobStore = jobStore;
+        this.parts = parts;
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT if the job of a built-in type cannot use this payload */
+    static void check(JobType type, JsonNode payload) {
+        if (!type.handler().equals(JobType.BUILT_IN) || (payload.isObject() && payload.isEmpty())) {
+            return;
+        }
+        if (BuiltInJobType.valueOf(type.id()) != BuiltInJobType.CLEANUP_LOGS) {
+            throw ExtensionRequest.invalid(type.id() + " takes no payload");
+        }
+        if (!payload.isObject()
+                || !payload.propertyStream().allMatch(field -> isDays(field.getKey(), field.getValue()))) {
+            throw ExtensionRequest.invalid(
+                    "the payload of CLEANUP_LOGS has only days and deleted_days, integers from 1 to " + DAYS_MAX);
+        }
+    }
+
+    private static boolean isDays(String name, JsonNode days) {
+        return (name.equals(DAYS) || name.equals(DELETED_DAYS))
+                && days.isIntegralNumber()
+                && days.canConvertToInt()
+                && days.intValue() >= 1
+                && days.intValue() <= DAYS_MAX;
+    }
+
+    /** Returns the result. */
+    Object run(BuiltInJobType job, JsonNode payload) throws IOException {
+        return switch (job) {
+            case PROCESS_RAW_METRICS -> parts.foldRequests().get();
+            case CLEANUP_LOGS -> cleanUp(payload);
+            case HEALTH_CHECK -> checkHealth();
+        };
+    }
+
+    private Object cleanUp(JsonNode payload) {
+        long historyMillis =
+                Duration.ofDays(payload.path(DAYS).asInt(DAYS_KEPT)).toMillis();
+        // What is softly deleted can be restored for ever, unless an administrator sets a time.
+        long keptMillis = payload.has(DELETED_DAYS)
+                ? Duration.ofDays(payload.path(DELETED_DAYS).asInt()).toMillis()
+                : Long.MAX_VALUE;
+        long now = store.clock().millis();
+        int projects = 0;
+        int files = 0;
+        for (LogProjectDefinition project : store.catalogue().list(MetadataStore.PROJECTS)) {
+            if (project.deletedMillis() != 0) {
+                // It is asked again, because it can be restored until the moment of its removal.
+                Predicate<LogProjectDefinition> isDue =
+                        present -> isOver(present, present.deletedMillis(), keptMillis, now);
+                projects += parts.removeProject().test(project.id(), isDue) ? 1 : 0;
+                continue;
+            }
+            for (UploadedFileMetadata file : store.catalogue().list(UploadedFileMetadata.KIND, project.id())) {
+                if (isOver(project, file.deletedMillis(), keptMillis, now)) {
+                    Arguments which = Arguments.none()
+                            .text("project", project.id())
+                            .text("id", file.id())
+                            .flag("hard", true);
+                    files += Caller.await(store.client().command("logs.delete_file", which))
+                                    .get("removed")
+                                    .flag()
+                            ? 1
+                            : 0;
+                }
+            }
+        }
+        int runs = jobStore.with(contents -> {
+            List<JobRun> old = contents.list(JobRun.class).stream()
+                    .filter(run -> !run.isOpen() && run.state().endedMs() < now - historyMillis)
+                    .toList();
+            contents.remove(old);
+            return old.size();
+        });
+        return Map.of("projects", projects, "files", files, "runs", runs);
+    }
+
+    /** What was deleted gets no further records, so after the retention of its project it has none that are promised. */
+    private static boolean isOver(LogProjectDefinition project, long deletedMillis, long keptMillis, long now) {
+        return deletedMillis != 0
+                && project.retentionMillis() != 0
+                && now - deletedMillis > Math.max(keptMillis, project.retentionMillis());
+    }
+
+    private Object checkHealth() throws IOException {
+        LogAnalysisCounters counters = store.counters();
+        List<String> problems = new ArrayList<>();
+        long backlogBytes = 0;
+        int behind = 0;
+        List<LogProjectDefinition> projects = store.catalogue().list(MetadataStore.PROJECTS).stream()
+                .filter(project -> project.deletedMillis() == 0)
+                .toList();
+        Instant oldest = store.clock().instant().minus(BACKLOG_AGE_MAX);
+        for (LogProjectDefinition project : projects) {
+            RoomInfo input = new ProjectRooms(store.client(), project.id()).backlog();
+            backlogBytes += input.bytes();
+            behind += input.oldest().filter(oldest::isAfter).isPresent() ? 1 : 0;
+        }
+        if (behind > 0) {
+            problems.add(
+                    "projects whose lines wait for more than " + BACKLOG_AGE_MAX.toMinutes() + " minutes: " + behind);
+        }
+        if (counters.failingSources.get() > 0) {
+            problems.add("sources that fail: " + counters.failingSources);
+        }
+        if (counters.indexPaused.get() > 0) {
+            problems.add("the search index cannot write");
+        }
+        if (!problems.isEmpty()) {
+            throw new IOException(String.join("; ", problems));
+        }
+        return Map.of(
+                "projects",
+                projects.size(),
+                "backlog_bytes",
+                backlogBytes,
+                "sources",
+                counters.runningSources.get(),
+                "index_behind_seconds",
+                counters.indexBehindSeconds.get());
+    }
+}

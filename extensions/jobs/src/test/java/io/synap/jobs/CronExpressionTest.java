@@ -1,0 +1,182 @@
+package io.synap.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CronExpressionTest {
+    private static final List<String> ZONES = List.of(
+            "UTC",
+            "Europe/Berlin",
+            "America/New_York",
+            "Australia/Lord_Howe",
+            "America/Havana",
+            "America/Santiago",
+            "Africa/Cairo",
+            "Antarctica/Troll",
+            "Pacific/Chatham");
+    private static final List<String> WEEKDAYS = List.of("SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT", "SUN");
+
+    private static long millis(String time) {
+        return OffsetDateTime.parse(time).toInstant().toEpochMilli();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        30 2 * * *     | Europe/Berlin       | 2027-03-28T00:00Z | 2027-03-28T03:00+02:00 2027-03-29T02:30+02:00
+        0,30 2 * * *   | Europe/Berlin       | 2027-03-28T00:00Z | 2027-03-28T03:00+02:00 2027-03-29T02:00+02:00
+        30 2 * * *     | Europe/Berlin       | 2027-10-31T00:00Z | 2027-10-31T02:30+02:00 2027-11-01T02:30+01:00
+        30 * * * *     | Europe/Berlin       | 2027-10-31T00:00Z | 2027-10-31T02:30+02:00 2027-10-31T02:30+01:00
+        15 2 * * *     | Australia/Lord_Howe | 2027-10-02T00:00Z | 2027-10-03T02:30+11:00 2027-10-04T02:15+11:00
+        @daily         | America/Havana      | 2027-03-13T12:00Z | 2027-03-14T01:00-04:00 2027-03-15T00:00-04:00
+        0 12 * * *     | Pacific/Apia        | 2011-12-29T12:00Z | 2011-12-29T12:00-10:00 2011-12-31T12:00+14:00
+        0 0 13 * fri   | UTC                 | 2027-01-09T00:00Z | 2027-01-13T00:00Z 2027-01-15T00:00Z
+        0 0 29 FEB *   | +02:00              | 2093-01-01T00:00Z | 2096-02-29T00:00+02:00 2104-02-29T00:00+02:00
+        0 0 1 oct/2 *  | UTC                 | 2027-01-01T00:00Z | 2027-10-01T00:00Z 2027-12-01T00:00Z
+        */20 0 0 * * * | UTC                 | 2027-01-01T00:00Z | 2027-01-01T00:00:20Z 2027-01-01T00:00:40Z 2027-01-02T00:00Z
+        """)
+    void ticksAreAsTheManualSays(String cron, String zone, String from, String ticks) {
+        long[] expected = Stream.of(ticks.split(" ", -1))
+                .mapToLong(CronExpressionTest::millis)
+                .toArray();
+        assertThat(CronExpression.of(cron, zone)
+                        .ticks(millis(from), CronExpression.NEVER)
+                        .limit(expected.length)
+                        .toArray())
+                .containsExactly(expected);
+    }
+
+    @Test
+    void someExpressionsNeverFire() {
+        // The last one names only the hour that the clock skips.
+        for (String cron : List.of("0 0 30 2 *", "0 0 31 4,6 *", "* 2 25-31 3 */7")) {
+            assertThat(CronExpression.of(cron, "Europe/Berlin").next(millis("2027-01-01T00:00Z")))
+                    .as(cron)
+                    .isEqualTo(CronExpression.NEVER);
+        }
+    }
+
+    @Test
+    void wrongExpressionsAreRefused() {
+        String wrong =
+                "|* * * *|* * * * * * *|@reboot|60 * * * *|* 24 * * *|* * 0 * *|* * 32 * *|* * * 0 *|* * * 13 *|* * *"
+                    + " * 8|*/0 * * * *|*/99 * * * *|5-1 * * * *|1-70 * * * *|1-70/2 * * * *|70/2 * * * *|1,70 * * *"
+                    + " *|1,,2 * * * *|1, * * * *|1-2-3 * * * *|1/2/3 * * * *|* * L * *|* * ? * *|* * * * 1#2|* * * *"
+                    + " XYZ|MON * * * *|* * * MON *|* * * * FRI-MON|* * * * JAN";
+        for (String cron : wrong.split("\\|", -1)) {
+            assertThatThrownBy(() -> CronExpression.of(cron, "UTC"), cron)
+                    .isInstanceOf(SynapException.class)
+                    .hasMessageContaining("cron");
+        }
+    }
+
+    @Test
+    void theLastTicksOfACenturyAreFoundWithoutTheEarlierOnes() {
+        long end = millis("2127-06-01T00:00Z");
+        CronExpression cron = CronExpression.of("* * * * 1 *", "UTC");
+        assertThat(cron.ticks(cron.beforeLast(2, millis("2027-01-01T00:00Z"), end), end)
+                        .toArray())
+                .containsExactly(millis("2127-01-31T23:59:58Z"), millis("2127-01-31T23:59:59Z"));
+    }
+
+    /** A field as text, and the values that it means. */
+    private record Field(String text, Set<Integer> values) {
+        static Field random(Random random, int min, int max, boolean named) {
+            List<String> parts = new ArrayList<>();
+            Set<Integer> values = new HashSet<>();
+            for (int left = random.nextInt(3) / 2; left >= 0; left--) {
+                int form = random.nextInt(7);
+                // Clocks change in the first hours of a day.
+                int first = form < 3 ? min : random.nextInt(min, (max == 23 && random.nextBoolean() ? 3 : max) + 1);
+                int last = form == 3 ? first : form == 4 || form == 5 ? random.nextInt(first, max + 1) : max;
+                int step = form == 2 || form >= 5 ? random.nextInt(1, max + 1) : 1;
+                IntFunction<String> shown =
+                        value -> named && value < 7 && random.nextBoolean() ? WEEKDAYS.get(value) : "" + value;
+                String end = named && last == 7 && first % 7 != 0 && random.nextBoolean() ? "SUN" : shown.apply(last);
+                parts.add((form < 3 ? "*" : shown.apply(first))
+                        + (form == 4 || form == 5 ? "-" + end : "")
+                        + (form == 2 || form >= 5 ? "/" + step : ""));
+                for (int value = first; value <= last; value += step) {
+                    values.add(named ? value % 7 : value);
+                }
+            }
+            return new Field(String.join(",", parts), values);
+        }
+
+        boolean isStar() {
+            return text.startsWith("*");
+        }
+    }
+
+    private static boolean matches(List<Field> fields, LocalDateTime time) {
+        boolean day = fields.get(2).values().contains(time.getDayOfMonth());
+        boolean weekday = fields.get(4).values().contains(time.getDayOfWeek().getValue() % 7);
+        return fields.get(0).values().contains(time.getMinute())
+                && fields.get(1).values().contains(time.getHour())
+                && fields.get(3).values().contains(time.getMonthValue())
+                && ((fields.get(2).isStar() || fields.get(4).isStar()) ? day && weekday : day || weekday);
+    }
+
+    /** Wakes up every minute, as a daemon does. */
+    private static long[] daemon(List<Field> fields, ZoneId zone, Instant from, Instant to) {
+        LongStream.Builder ticks = LongStream.builder();
+        LocalDateTime reached = LocalDateTime.ofInstant(from, zone);
+        for (Instant now = from.plusSeconds(60); !now.isAfter(to); now = now.plusSeconds(60)) {
+            LocalDateTime local = LocalDateTime.ofInstant(now, zone);
+            boolean isDue = false;
+            while (reached.isBefore(local)) {
+                reached = reached.plusMinutes(1);
+                isDue |= matches(fields, reached);
+            }
+            if ((fields.get(0).isStar() || fields.get(1).isStar()) ? matches(fields, local) : isDue) {
+                ticks.add(now.toEpochMilli());
+            }
+        }
+        return ticks.build().toArray();
+    }
+
+    @Test
+    void randomExpressionsFireAsADaemonWould() {
+        long seed = Long.getLong("synap.seed", 1);
+        Random random = new Random(seed);
+        for (int round = 0; round < Integer.getInteger("synap.rounds", 300); round++) {
+            List<Field> fields = List.of(
+                    Field.random(random, 0, 59, false),
+                    Field.random(random, 0, 23, false),
+                    Field.random(random, 1, 31, false),
+                    Field.random(random, 1, 12, false),
+                    Field.random(random, 0, 7, true));
+            String cron = fields.stream().map(Field::text).collect(Collectors.joining(" "));
+            ZoneId zone = ZoneId.of(ZONES.get(round % ZONES.size()));
+            Instant day = Instant.parse("2024-01-01T00:00:00Z").plus(Duration.ofDays(random.nextInt(3000)));
+            Instant change = zone.getRules().isFixedOffset()
+                    ? day
+                    : zone.getRules().nextTransition(day).getInstant();
+            Instant from = change.minus(Duration.ofHours(30));
+            Instant to = change.plus(Duration.ofHours(30));
+            assertThat(CronExpression.of(cron, zone.getId())
+                            .ticks(from.toEpochMilli(), to.toEpochMilli())
+                            .toArray())
+                    .as("seed %d: %s in %s at %s", seed, cron, zone, change)
+                    .isEqualTo(daemon(fields, zone, from, to));
+        }
+    }
+}

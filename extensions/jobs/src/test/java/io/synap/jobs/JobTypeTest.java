@@ -1,0 +1,44 @@
+package io.synap.jobs;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class JobTypeTest {
+    /** It may do everything with queues but configure them. */
+    private static final class Publisher implements ExtensionRequest.Caller {
+        @Override
+        public boolean may(ProjectPermission right, String project) {
+            return false;
+        }
+
+        @Override
+        public void require(ProjectPermission right, String project) {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
+        @Override
+        public void requireQueue(ProjectPermission right, String queue) {
+            if (right == ProjectPermission.CONFIGURE) {
+                throw new SynapException(ErrorCode.NO_PERMISSION, "configure on " + queue);
+            }
+        }
+
+        @Override
+        public void completed(String type, boolean succeeded, Map<String, Object> data) {}
+    }
+
+    @Test
+    void theRightToPublishDoesNotStartAWebhook() {
+        JobType webhook = JobType.of("hook", JobType.WEBHOOK, "", "", 0);
+        JobType.of("mail", JobType.WORKER, "", "", 0).require(new Publisher(), ProjectPermission.WRITE);
+        webhook.require(new Publisher(), ProjectPermission.READ);
+        assertThatThrownBy(() -> webhook.require(new Publisher(), ProjectPermission.WRITE))
+                .hasMessageContaining("configure on {logs}:jobs:hook");
+    }
+}

@@ -1,0 +1,314 @@
+package io.synap.logs.admin.project;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.rule.AlertService;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
+import io.synap.logs.export.share.ShareLinkCommands;
+import io.synap.logs.ingest.source.LogSourceSupervisor;
+import io.synap.logs.store.LogProjectDefinition;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.ingest.upload.FileUploadCommands;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.text.Normalizer;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Creates, lists, changes and deletes projects. Thread-safe. */
+public final class ProjectCommands {
+    private static final int ID_CHARS_MAX = 64;
+    private static final int NAME_CHARS_MAX = 200;
+    private static final int DESCRIPTION_CHARS_MAX = 1000;
+    private static final long RETENTION_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
+    private static final long RETENTION_BYTES_MAX = 1L << 50;
+
+    private static final String PROJECTS = "/api/v1/projects";
+    private static final String SETTINGS =
+            "name?:string description?:string time_zone?:string retention_ms?:integer retention_bytes?:integer";
+    private static final String SHOWN = "id:string name:string description:string time_zone:string retention_ms:integer"
+            + " retention_bytes:integer created_ms:integer updated_ms:integer deleted_ms?:integer";
+
+    private static final ListQuerySchema<LogProjectDefinition> FIELDS = ListQuerySchema.of(
+                    "id", LogProjectDefinition::id)
+            .text("name", LogProjectDefinition::name)
+            .text("description", LogProjectDefinition::description)
+            .text("time_zone", LogProjectDefinition::timeZone)
+            .integer("retention_ms", LogProjectDefinition::retentionMillis)
+            .integer("retention_bytes", LogProjectDefinition::retentionBytes)
+            .time("created_ms", LogProjectDefinition::createdMillis)
+            .time("updated_ms", LogProjectDefinition::updatedMillis)
+            .time("deleted_ms", LogProjectDefinition::deletedMillis)
+            .searching("id", "name", "description");
+
+    private static final LogCommand CREATE = LogCommand.of(
+                    "logs.create_project", ProjectPermission.CONFIGURE, "Creates a project of logs.")
+            .at("POST", PROJECTS)
+            .takes("id?:string " + SETTINGS)
+            .answers(SHOWN)
+            .status(201);
+    private static final LogCommand LIST = FIELDS.declare(
+            LogCommand.of("logs.list_projects", ProjectPermission.READ, "Lists the projects that the caller may read.")
+                    .at("GET", PROJECTS)
+                    .takes("deleted?:boolean row_cursors?:boolean"));
+    private static final LogCommand GET = LogCommand.of("logs.get_project", ProjectPermission.READ, "Shows a project.")
+            .at("GET", LogCommand.PROJECT)
+            .takes("project:string")
+            .answers(SHOWN);
+    private static final LogCommand UPDATE = LogCommand.of(
+                    "logs.update_project",
+                    ProjectPermission.CONFIGURE,
+                    "Changes those settings of a project that are given.")
+            .at("PUT", LogCommand.PROJECT)
+            .takes("project:string " + SETTINGS)
+            .answers(SHOWN);
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_project",
+                    ProjectPermission.CONFIGURE,
+                    "Hides a project, or removes it with all its logs.")
+            .at("DELETE", LogCommand.PROJECT)
+            .takes("project:string hard?:boolean")
+            .answers("id:string deleted:boolean removed:boolean");
+    private static final LogCommand RESTORE = LogCommand.of(
+                    "logs.restore_project", ProjectPermission.CONFIGURE, "Restores a project that was deleted softly.")
+            .at("POST", LogCommand.PROJECT + "/restore")
+            .takes("project:string")
+            .answers(SHOWN);
+    private static final LogCommand STATS = LogCommand.of(
+                    "logs.stats", ProjectPermission.READ, "Shows the counts, the backlog and the sources of a project.")
+            .at("GET", LogCommand.PROJECT + "/streaming/stats")
+            .takes("project:string")
+            .answers(ProjectStatistics.SHOWN);
+
+    public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, RESTORE, STATS);
+
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+    private final LogSourceSupervisor sources;
+    private final FileUploadCommands files;
+    private final AlertService alerts;
+    private final KnowledgeSuggester knowledge;
+    private final ShareLinkCommands shares;
+
+    public ProjectCommands(
+            LogProjectStore store,
+            LogSourceSupervisor sources,
+            FileUploadCommands files,
+            AlertService alerts,
+            KnowledgeSuggester knowledge,
+            ShareLinkCommands shares) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        this.sources = sources;
+        this.files = files;
+        this.alerts = alerts;
+        this.knowledge = knowledge;
+        this.shares = shares;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.ofEntries(
+                Map.entry(CREATE, this::create),
+                Map.entry(LIST, this::list),
+                Map.entry(GET, request -> ExtensionReply.of(json(catalogue.project(request.project())))),
+                Map.entry(UPDATE, this::update),
+                Map.entry(DELETE, request -> delete(request.project(), request.flag("hard"))),
+                Map.entry(RESTORE, this::restore),
+                Map.entry(STATS, request -> ExtensionReply.of(ProjectStatistics.of(store, request.project()))));
+    }
+
+    private ExtensionReply create(ExtensionRequest request) {
+        String id = request.has("id") ? request.text("id") : idOf(request.text("name", ""));
+        LogProjectDefinition project = changed(store.newProject(id), request);
+        request.caller().require(ProjectPermission.CONFIGURE, id);
+        return catalogue.exclusively(() -> {
+            Optional<LogProjectDefinition> other = catalogue.find(MetadataStore.PROJECTS, id, "");
+            if (other.isPresent()) {
+                throw new SynapException(
+                        ErrorCode.PROJECT_EXISTS,
+                        other.get().deletedMillis() == 0
+                                ? "a project has the id '" + id + "' already"
+                                : "a deleted project has the id '" + id + "'; restore it, or delete it with hard=true");
+            }
+            // A crash during an earlier request can have left some of the rooms.
+            new ProjectRooms(store.client(), id).delete();
+            store.save(project);
+            return ExtensionReply.of(json(project));
+        });
+    }
+
+    private ExtensionReply update(ExtensionRequest request) {
+        return catalogue.exclusively(() -> {
+            LogProjectDefinition project = changed(catalogue.project(request.project()), request);
+            store.save(project);
+            return ExtensionReply.of(json(project));
+        });
+    }
+
+    /** Removes a project with all it has, if it exists and passes the test. Nobody can restore it between the two. */
+    public synchronized boolean removeIf(String id, Predicate<LogProjectDefinition> isDue) {
+        boolean removes =
+                catalogue.find(MetadataStore.PROJECTS, id, "").filter(isDue).isPresent();
+        if (removes) {
+            var _ = delete(id, true);
+        }
+        return removes;
+    }
+
+    /** The item of the project goes last, so that the id stays taken and the command can be repeated after a crash. */
+    private synchronized ExtensionReply delete(String named, boolean hard) {
+        String id = catalogue.exclusively(() -> {
+            LogProjectDefinition project = hard ? alsoDeleted(named) : catalogue.project(named);
+            if (project.deletedMillis() == 0) {
+                catalogue.put(
+                        MetadataStore.PROJECTS,
+                        project.id(),
+                        "",
+                        deletedAt(project, store.clock().millis()));
+            }
+            return project.id();
+        });
+        files.cancelUploads(id);
+        sources.reconcile(id);
+        if (hard) {
+            alerts.forget(id);
+            knowledge.forget(id);
+            shares.forget(id);
+            new ProjectRooms(store.client(), id).delete();
+            // One by one, so that other projects can use the metadata store meanwhile.
+            catalogue
+                    .list(UploadedFileMetadata.KIND, id)
+                    .forEach(file -> catalogue.remove(UploadedFileMetadata.KIND, id, file.id()));
+            catalogue.removeAll(id);
+        }
+        return ExtensionReply.of(SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", id)
+                .put("deleted", true)
+                .put("removed", hard));
+    }
+
+    private synchronized ExtensionReply restore(ExtensionRequest request) {
+        LogProjectDefinition project = alsoDeleted(request.project());
+        if (project.deletedMillis() == 0) {
+            return ExtensionReply.of(json(project));
+        }
+        ProjectRooms rooms = new ProjectRooms(store.client(), project.id());
+        try {
+            List.of(rooms.input(), rooms.records(), rooms.state()).forEach(rooms.rooms()::info);
+        } catch (SynapClientException failed) {
+            throw failed.is(ErrorCode.ROOM_NOT_FOUND)
+                    ? new SynapException(
+                            ErrorCode.PROJECT_NOT_FOUND,
+                            "the project is partly removed; delete it with hard=true again")
+                    : failed;
+        }
+        LogProjectDefinition restored = deletedAt(project, 0);
+        catalogue.put(MetadataStore.PROJECTS, restored.id(), "", restored);
+        sources.reconcile(restored.id());
+        return ExtensionReply.of(json(restored));
+    }
+
+    private LogProjectDefinition alsoDeleted(String id) {
+        return catalogue.find(MetadataStore.PROJECTS, id, "").orElseGet(() -> catalogue.project(id));
+    }
+
+    private LogProjectDefinition deletedAt(LogProjectDefinition project, long millis) {
+        return new LogProjectDefinition(
+                project.id(),
+                project.name(),
+                project.description(),
+                project.timeZone(),
+                project.retentionMillis(),
+                project.retentionBytes(),
+                project.createdMillis(),
+                store.clock().millis(),
+                millis);
+    }
+
+    /** "Café Shop (EU)" becomes {@code cafe-shop-eu}. */
+    private static String idOf(String name) {
+        String id = Normalizer.normalize(limited("name", name, NAME_CHARS_MAX), Normalizer.Form.NFD)
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("\\p{M}", "")
+                .replaceAll("[^a-z0-9._]+", "-")
+                .replaceAll("^[._-]+", "");
+        if (id.isEmpty()) {
+            throw ExtensionRequest.invalid("a project needs an id, or a name with a Latin letter or a digit");
+        }
+        return id.substring(0, Math.min(id.length(), ID_CHARS_MAX)).replaceAll("-$", "");
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        boolean deleted = request.flag("deleted");
+        return FIELDS.answer(
+                request,
+                catalogue.list(MetadataStore.PROJECTS).stream()
+                        .filter(project -> (project.deletedMillis() != 0) == deleted)
+                        .filter(project -> request.caller().may(ProjectPermission.READ, project.id())),
+                ProjectCommands::json);
+    }
+
+    /** With the settings that the request has. */
+    private LogProjectDefinition changed(LogProjectDefinition project, ExtensionRequest request) {
+        String name = limited("name", request.text("name", project.name()), NAME_CHARS_MAX);
+        if (name.isBlank()) {
+            throw ExtensionRequest.invalid("name must not be empty");
+        }
+        return new LogProjectDefinition(
+                project.id(),
+                name,
+                limited("description", request.text("description", project.description()), DESCRIPTION_CHARS_MAX),
+                zone(request.text("time_zone", project.timeZone())),
+                request.integer("retention_ms", project.retentionMillis(), 0, RETENTION_MILLIS_MAX),
+                request.integer("retention_bytes", project.retentionBytes(), 0, RETENTION_BYTES_MAX),
+                project.createdMillis(),
+                store.clock().millis(),
+                project.deletedMillis());
+    }
+
+    private static String limited(String name, String text, int charsMax) {
+        if (text.length() > charsMax) {
+            throw ExtensionRequest.invalid(name + " has at most " + charsMax + " characters");
+        }
+        return text;
+    }
+
+    private static String zone(String name) {
+        try {
+            return ZoneId.of(name).getId();
+        } catch (DateTimeException unknown) {
+            throw ExtensionRequest.invalid("time_zone must be a zone such as UTC, Europe/Berlin or +02:00");
+        }
+    }
+
+    private static ObjectNode json(LogProjectDefinition project) {
+        ObjectNode json = SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", project.id())
+                .put("name", project.name())
+                .put("description", project.description())
+                .put("time_zone", project.timeZone())
+                .put("retention_ms", project.retentionMillis())
+                .put("retention_bytes", project.retentionBytes())
+                .put("created_ms", project.createdMillis())
+                .put("updated_ms", project.updatedMillis());
+        return project.deletedMillis() == 0 ? json : json.put("deleted_ms", project.deletedMillis());
+    }
+}

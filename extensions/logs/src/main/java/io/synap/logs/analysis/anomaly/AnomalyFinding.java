@@ -1,0 +1,76 @@
+package io.synap.logs.analysis.anomaly;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.synap.logs.parse.LogEntryLevel;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One anomaly. The kind gives the unit of {@code observed}, {@code expected} and {@code threshold}. Immutable.
+ *
+ * @param toMs the first time after it
+ * @param score the evidence as a multiple of what the sensitivity demands; at least 1
+ * @param explanation the threshold and its reason
+ * @param recordId of an example; for a silence, of a record before it. {@link RecentAnomalyDetector} leaves it null
+ * @param level the most severe one of the pattern or the source
+ * @param relatedPatternIds up to 100 further patterns that did the same at the same time
+ */
+public record AnomalyFinding(
+        Kind kind,
+        long fromMs,
+        long toMs,
+        double score,
+        double observed,
+        double expected,
+        double threshold,
+        String explanation,
+        @Nullable String recordId,
+        String level,
+        @Nullable String patternId,
+        @Nullable String template,
+        @Nullable String source,
+        @Nullable String session,
+        List<String> relatedPatternIds) {
+    /** What is unusual. */
+    public enum Kind {
+        NEW_PATTERN,
+        FREQUENCY,
+        MIX,
+        SESSION,
+        VALUE,
+        SILENCE;
+
+        @JsonValue
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    boolean isOfError() {
+        return patternId != null && LogEntryLevel.of(level).compareTo(LogEntryLevel.ERROR) >= 0;
+    }
+
+    boolean overlaps(long from, long to) {
+        return fromMs < to && from < toMs;
+    }
+
+    AnomalyFinding with(@Nullable String example, @Nullable String ofSession, List<String> related) {
+        return new AnomalyFinding(
+                kind,
+                fromMs,
+                toMs,
+                score,
+                observed,
+                expected,
+                threshold,
+                explanation,
+                example,
+                level,
+                patternId,
+                template,
+                source,
+                ofSession,
+                related);
+    }
+}

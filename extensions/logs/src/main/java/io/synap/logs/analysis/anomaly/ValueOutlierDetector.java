@@ -1,0 +1,311 @@
+package io.synap.logs.analysis.anomaly;
+
+import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
+import io.synap.logs.mining.pattern.NumericVariableValue;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.redaction.RedactionSettings;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongToDoubleFunction;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds unusual values of the variables and attributes of patterns: numbers far above the others, slow times, and a rare value where there are
+ * only a few different ones. Confined to one thread.
+ */
+final class ValueOutlierDetector {
+    private static final String PLACEHOLDER = "<*>";
+    private static final String PROBE = "a1Probe9";
+    private static final int CELLS_MAX = 60_000;
+    private static final int PER_RECORD_MAX = 16;
+    private static final int TEXTS_MAX = 8;
+    private static final int DURATIONS_MAX = 100;
+    private static final Pattern DURATION = Pattern.compile("(?i:duration|latency|elapsed|[_.]ms$|_time$)|Ms$");
+    static final int VALUES_MIN = 30;
+    /** An outlier is at least so many times the large ones among the usual values. */
+    private static final double FACTOR_MIN = 3;
+    /** Numbers that differ by less than this factor can share a bucket. */
+    private static final double BUCKET = Math.log(1.25);
+    /** Values are an episode if they come within this share of the time. */
+    private static final double SHORT = 0.1;
+
+    /** @param place the number of a variable and how many the template has, or 0 for an attribute */
+    private record Key(RecordCountSeries pattern, int place, int places, String attribute) {
+        String name() {
+            return place == 0 ? "The attribute " + attribute : "Variable " + place;
+        }
+
+        /** A finding shows a value without the name that marks it as a secret, so no later redaction would recognize it. */
+        boolean isSecret(String probe) {
+            TextRedactor redaction = new TextRedactor(RedactionSettings.DEFAULT);
+            if (place == 0) {
+                return !redaction.apply(attribute, probe).equals(probe);
+            }
+            String[] parts = String.valueOf(pattern.template).split(Pattern.quote(PLACEHOLDER), place + 1);
+            String before = String.join("1", List.of(parts).subList(0, parts.length - 1));
+            return !redaction.apply(before + probe + parts[parts.length - 1]).contains(probe);
+        }
+    }
+
+    /** The records with a value, before the examined range and in it. */
+    private static final class Seen {
+        final CountBucket examined = new CountBucket();
+        long count;
+        double max;
+    }
+
+    private static final class Variable {
+        final CountBucket all = new CountBucket();
+        final TreeMap<Integer, Seen> numbers = new TreeMap<>();
+        /** Null when there are too many. */
+        @Nullable
+        Map<String, Seen> texts = new HashMap<>();
+
+        String unit = "";
+
+        /** Null unless it is a duration. */
+        @Nullable
+        SlowdownDetector slowdowns;
+    }
+
+    private final Map<Key, Variable> variables = new HashMap<>();
+    private final AnomalyDetector.Options options;
+    private final Set<String> limits;
+    private int cells;
+    private int durations;
+
+    ValueOutlierDetector(AnomalyDetector.Options options, Set<String> limits) {
+        this.options = options;
+        this.limits = limits;
+    }
+
+    void add(Found record, RecordCountSeries pattern) {
+        List<String> values = values(record.stored().template(), record.entry().message());
+        for (int i = 0; i < values.size(); i++) {
+            add(new Key(pattern, i + 1, values.size(), ""), values.get(i), record);
+        }
+        record.entry().fields().entrySet().stream()
+                .limit(PER_RECORD_MAX)
+                .forEach(each ->
+                        add(new Key(pattern, 0, 0, AnomalyTextFormat.cut(each.getKey())), each.getValue(), record));
+    }
+
+    /** The texts between the constant parts of the template, as far as the message has those parts. */
+    private static List<String> values(String template, String message) {
+        List<String> values = new ArrayList<>();
+        int place = template.indexOf(PLACEHOLDER);
+        int from = place >= 0 && message.regionMatches(0, template, 0, place) ? place : -1;
+        while (place >= 0 && from >= 0 && values.size() < PER_RECORD_MAX) {
+            int next = template.indexOf(PLACEHOLDER, place + 1);
+            String constant = template.substring(place + PLACEHOLDER.length(), next < 0 ? template.length() : next);
+            int to = next < 0 && constant.isEmpty() ? message.length() : message.indexOf(constant, from + 1);
+            if (to < 0) {
+                return List.of();
+            }
+            values.add(message.substring(from, to).strip());
+            from = to + constant.length();
+            place = next;
+        }
+        return values;
+    }
+
+    private void add(Key key, String value, Found record) {
+        Variable variable = variables.get(key);
+        // Half of the cells stay for the variables that are there.
+        if (cells >= (variable == null ? CELLS_MAX / 2 : CELLS_MAX)) {
+            limits.add("Not all variables were examined for unusual values.");
+            return;
+        }
+        if (variable == null) {
+            variable = new Variable();
+            variables.put(key, variable);
+            cells += 3;
+            variable.slowdowns = slowdowns(key, value);
+        }
+        variable.all.add(record);
+        if (variable.texts != null) {
+            count(variable.texts, AnomalyTextFormat.cut(value), record);
+            if (variable.texts.size() > TEXTS_MAX) {
+                cells -= variable.texts.size();
+                variable.texts = null;
+            }
+        }
+        NumericVariableValue number = NumericVariableValue.of(value);
+        if (number != null && number.amount() > 0) {
+            Seen seen = count(variable.numbers, (int) Math.floor(Math.log(number.amount()) / BUCKET), record);
+            seen.max = Math.max(seen.max, number.amount());
+            variable.unit = number.unit().isEmpty() ? variable.unit : " " + number.unit();
+            if (variable.slowdowns != null) {
+                variable.slowdowns.add(record, number.amount());
+            }
+        }
+    }
+
+    private @Nullable SlowdownDetector slowdowns(Key key, String value) {
+        NumericVariableValue number = NumericVariableValue.of(value);
+        if (number == null
+                || !(number.unit().equals("ms")
+                        || DURATION.matcher(key.attribute()).find())) {
+            return null;
+        }
+        if (durations == DURATIONS_MAX) {
+            limits.add("Only " + DURATIONS_MAX + " durations were examined for times in which they were slow.");
+            return null;
+        }
+        durations++;
+        return new SlowdownDetector(options);
+    }
+
+    private <K> Seen count(Map<K, Seen> all, K key, Found record) {
+        Seen seen = all.computeIfAbsent(key, absent -> {
+            cells++;
+            return new Seen();
+        });
+        seen.count++;
+        if (record.timeMillis() >= options.fromMillis()) {
+            seen.examined.add(record);
+        }
+        return seen;
+    }
+
+    List<AnomalyFinding> findings() {
+        long tests = variables.values().stream()
+                .filter(each -> each.all.count >= VALUES_MIN)
+                .count();
+        List<AnomalyFinding> found = new ArrayList<>();
+        variables.forEach((key, variable) -> {
+            AnomalyFinding large = large(key, variable, options.sensitivity().logOdds((double) tests));
+            if (variable.slowdowns != null) {
+                variable.slowdowns.findings(key.pattern(), key.name(), variable.unit, durations).stream()
+                        .filter(each -> large == null || !large.overlaps(each.fromMs(), each.toMs()))
+                        .forEach(found::add);
+            }
+            if (large != null) {
+                found.add(large);
+            } else if (variable.texts != null) {
+                Map<String, Seen> texts = variable.texts;
+                texts.forEach((text, seen) -> rare(key, variable, texts, text, seen, found));
+            }
+        });
+        return found;
+    }
+
+    /**
+     * The value that hardly any of a sample exceeds. It continues the upper tail as a power law, so that a long tail gets a wide
+     * margin.
+     *
+     * @param byRank the value that so many are above
+     * @param outliers so many of the largest values do not influence it
+     */
+    static double fence(LongToDoubleFunction byRank, long count, long outliers, double logOdds) {
+        long inner = Math.min(10 * outliers, count / 2);
+        double large = byRank.applyAsDouble(outliers);
+        double slope = Math.log(large / byRank.applyAsDouble(inner)) / Math.log((double) inner / (double) outliers);
+        return large * Math.max(FACTOR_MIN, Math.exp(slope * (logOdds + Math.log((double) outliers))));
+    }
+
+    private @Nullable AnomalyFinding large(Key key, Variable variable, double logOdds) {
+        List<Seen> falling = List.copyOf(variable.numbers.descendingMap().values());
+        long count = falling.stream().mapToLong(each -> each.count).sum();
+        if (count < VALUES_MIN || count * 2 < variable.all.count) {
+            return null;
+        }
+        LongToDoubleFunction byRank = rank -> {
+            int next = 0;
+            for (long passed = falling.getFirst().count; passed <= rank; passed += falling.get(next).count) {
+                next++;
+            }
+            return falling.get(next).max;
+        };
+        for (long outliers : new long[] {count / 10, Math.max(3, count / 100)}) {
+            double threshold = fence(byRank, count, outliers, logOdds);
+            List<Seen> above =
+                    falling.stream().filter(each -> each.max > threshold).toList();
+            CountBucket examined =
+                    above.stream().map(each -> each.examined).reduce(new CountBucket(), CountBucket::addAll);
+            if (isException(
+                    variable, above.stream().mapToLong(each -> each.count).sum(), examined)) {
+                Seen top = above.stream()
+                        .filter(each -> each.examined.count > 0)
+                        .findFirst()
+                        .orElseThrow();
+                if (key.isSecret(Long.toString((long) top.max))) {
+                    return null;
+                }
+                double median = byRank.applyAsDouble(count / 2);
+                return key.pattern()
+                        .finding(
+                                Kind.VALUE,
+                                examined.firstMillis,
+                                examined.lastMillis + 1,
+                                new Measure(1 + Math.log10(top.max / threshold), top.max, median, threshold),
+                                top.examined,
+                                key.name() + " reached " + AnomalyTextFormat.number(top.max) + variable.unit
+                                        + " where about "
+                                        + AnomalyTextFormat.number(median) + " is usual; "
+                                        + examined.count + " of " + count + " values are above the threshold of "
+                                        + AnomalyTextFormat.number(threshold)
+                                        + ", which the spread of the others does not reach.");
+            }
+        }
+        return null;
+    }
+
+    /** Values that come again and again are usual, however far they are from the others. */
+    private boolean isException(Variable variable, long count, CountBucket examined) {
+        boolean isEpisode = examined.count * 10 >= count * 9
+                && (double) (examined.lastMillis - examined.firstMillis)
+                        <= SHORT * (double) (variable.all.lastMillis - variable.all.firstMillis);
+        return examined.count > 0 && (count <= options.sensitivity().few || isEpisode);
+    }
+
+    private void rare(
+            Key key, Variable variable, Map<String, Seen> texts, String text, Seen seen, List<AnomalyFinding> found) {
+        double threshold = options.sensitivity().rare / 2 * (double) variable.all.count;
+        // Where many values are rare, a further one is no surprise.
+        double rare = texts.values().stream()
+                .mapToDouble(each -> (double) each.count)
+                .filter(each -> each <= threshold)
+                .sum();
+        if ((double) seen.count <= threshold
+                && rare <= threshold
+                && isException(variable, seen.count, seen.examined)
+                && !isNearOthers(texts.keySet(), text)
+                && !key.isSecret(PROBE)) {
+            found.add(key.pattern()
+                    .finding(
+                            Kind.VALUE,
+                            seen.examined.firstMillis,
+                            seen.examined.lastMillis + 1,
+                            new Measure(
+                                    1 + Math.log10(threshold / (double) seen.count) / 2,
+                                    (double) seen.count,
+                                    (double) variable.all.count,
+                                    threshold),
+                            seen.examined,
+                            key.name() + " has few different values, and was \"" + text + "\" in only " + seen.count
+                                    + " of " + variable.all.count + " records; up to "
+                                    + AnomalyTextFormat.number(threshold)
+                                    + " count as rare."));
+        }
+    }
+
+    /** A small count or a measurement varies by itself. A code such as 503 does not. */
+    private static boolean isNearOthers(Set<String> texts, String text) {
+        NumericVariableValue number = NumericVariableValue.of(text);
+        return number != null
+                && (!number.unit().isEmpty()
+                        || texts.stream()
+                                .map(NumericVariableValue::of)
+                                .anyMatch(other -> other != null
+                                        && !other.equals(number)
+                                        && Math.abs(other.amount() - number.amount()) <= 2));
+    }
+}

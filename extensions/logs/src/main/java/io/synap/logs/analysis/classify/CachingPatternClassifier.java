@@ -1,0 +1,94 @@
+package io.synap.logs.analysis.classify;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.SnakeCaseJson;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Classifies stored patterns, with one cache for all projects. Thread-safe. */
+public final class CachingPatternClassifier {
+    /** The fields that {@link Classified#toJson} adds, as a command declares them. */
+    public static final String FIELDS = "category:string class_severity:string confidence:any evidence:array";
+
+    private final LogProjectStore store;
+    private @Nullable ClassificationCache cache;
+
+    /** A pattern with its class, which is found when it is needed. Confined to one thread. */
+    public final class Classified {
+        private final SampledPattern pattern;
+        private final PatternClassifier classifier;
+        private final long version;
+        private @Nullable PatternClassification brief;
+
+        private Classified(SampledPattern pattern, PatternClassifier classifier, long version) {
+            this.pattern = pattern;
+            this.classifier = classifier;
+            this.version = version;
+        }
+
+        public PatternSummary summary() {
+            return pattern.summary();
+        }
+
+        /** Without the evidence, and fast. */
+        public PatternClassification brief() {
+            if (brief == null) {
+                PatternSummary summary = summary();
+                // The first example changes only together with the first time or the ids.
+                long key = version + Objects.requireNonNullElse(summary.firstSeenMs(), 0L);
+                key = ClassificationCache.hash(ClassificationCache.hash(key, summary.template()), summary.severity());
+                for (String id : pattern.ids()) {
+                    key = ClassificationCache.hash(key, id);
+                }
+                brief = cache().get(key, () -> classifier.classify(pattern));
+            }
+            return brief;
+        }
+
+        /** With the evidence. It needs no cache. */
+        public PatternClassification whole() {
+            return classifier.classify(pattern);
+        }
+
+        /** The summary and the class. */
+        public ObjectNode toJson(boolean withEvidence) {
+            PatternClassification found = withEvidence ? whole() : brief();
+            ObjectNode json = SnakeCaseJson.MAPPER
+                    .<ObjectNode>valueToTree(summary())
+                    .put("category", found.category().text())
+                    .put("class_severity", found.severity().text())
+                    .put("confidence", found.confidence());
+            return withEvidence ? json.set("evidence", SnakeCaseJson.MAPPER.valueToTree(found.evidence())) : json;
+        }
+    }
+
+    public CachingPatternClassifier(LogProjectStore store) {
+        this.store = store;
+    }
+
+    /** A server that lists no patterns needs no memory for it. */
+    private synchronized ClassificationCache cache() {
+        if (cache == null) {
+            cache = new ClassificationCache();
+        }
+        return cache;
+    }
+
+    /**
+     * Classifies by the present rules and corrections of a project.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    public Function<SampledPattern, Classified> of(String project) {
+        ClassificationRuleStore.Content content = new ClassificationRuleStore(store, project).read();
+        PatternClassifier classifier = PatternClassifier.of(content);
+        // The time tells the project from an earlier one with its id.
+        long version =
+                ClassificationCache.hash(store.catalogue().project(project).createdMillis(), project + content);
+        return pattern -> new Classified(pattern, classifier, version);
+    }
+}

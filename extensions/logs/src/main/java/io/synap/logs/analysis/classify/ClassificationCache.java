@@ -1,0 +1,70 @@
+package io.synap.logs.analysis.classify;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Supplier;
+
+/**
+ * The classes of patterns without their evidence, in a table of 2 MB. An entry is one number: the upper bits of its key, and
+ * the class. A key covers all that decides the class, so entries are never invalid; they are overwritten. Thread-safe.
+ */
+final class ClassificationCache {
+    private static final int SLOTS = 1 << 18;
+    /** A key has one of so many neighbouring slots. */
+    private static final int PLACES = 8;
+
+    private static final int ENUM_BITS = 3;
+    private static final int ENUM_MASK = (1 << ENUM_BITS) - 1;
+    /** The category, the severity, the confidence in percent, and a bit that marks the slot as used. */
+    private static final int VALUE_BITS = 14;
+
+    private static final long USED = 1L << (VALUE_BITS - 1);
+    private static final List<ErrorCategory> CATEGORIES = List.of(ErrorCategory.values());
+    private static final List<ErrorSeverity> SEVERITIES = List.of(ErrorSeverity.values());
+
+    private final AtomicLongArray slots = new AtomicLongArray(SLOTS);
+
+    /** Continues a hash of 64 bits with a text. */
+    static long hash(long before, String text) {
+        long hash = before ^ text.length();
+        for (int i = 0; i < text.length(); i++) {
+            hash = (hash ^ text.charAt(i)) * 0x9e3779b97f4a7c15L;
+            hash ^= hash >>> 32;
+        }
+        return hash;
+    }
+
+    PatternClassification get(long key, Supplier<PatternClassification> classifier) {
+        int first = (int) key & (SLOTS - 1);
+        int free = (first + (int) (key >>> 32 & (PLACES - 1))) % SLOTS;
+        for (int i = 0; i < PLACES; i++) {
+            int slot = (first + i) % SLOTS;
+            long entry = slots.get(slot);
+            if (entry == 0) {
+                free = slot;
+                break;
+            }
+            if (entry >>> VALUE_BITS == key >>> VALUE_BITS) {
+                return unpack(entry);
+            }
+        }
+        long entry = key >>> VALUE_BITS << VALUE_BITS | USED | pack(classifier.get());
+        slots.set(free, entry);
+        return unpack(entry);
+    }
+
+    private static long pack(PatternClassification found) {
+        return Math.round(found.confidence() * 100) << (2 * ENUM_BITS)
+                | (long) SEVERITIES.indexOf(found.severity()) << ENUM_BITS
+                | CATEGORIES.indexOf(found.category());
+    }
+
+    private static PatternClassification unpack(long entry) {
+        int value = (int) (entry & (USED - 1));
+        return new PatternClassification(
+                CATEGORIES.get(value & ENUM_MASK),
+                SEVERITIES.get(value >> ENUM_BITS & ENUM_MASK),
+                (value >> (2 * ENUM_BITS)) / 100.0,
+                List.of());
+    }
+}

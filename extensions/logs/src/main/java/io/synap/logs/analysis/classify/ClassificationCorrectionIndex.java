@@ -1,0 +1,98 @@
+package io.synap.logs.analysis.classify;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The corrections of a project, by pattern and by the words of their templates. Immutable. */
+final class ClassificationCorrectionIndex {
+    /** Two templates are similar if they have this share of their words in common. */
+    private static final double SIMILARITY_MIN = 0.25;
+
+    private static final int SIMILAR_MAX = 3;
+    private static final Set<String> FILLERS =
+            Set.copyOf(new NormalizedWords("the to of in on at for from with by is was be an and or this").all());
+
+    /** @param similarity the common words as a share of all words of both templates */
+    record Similar(ClassificationCorrection correction, double similarity, String words) {}
+
+    private final List<ClassificationCorrection> all;
+    private final List<Set<String>> words;
+    private final Map<String, ClassificationCorrection> byId = new HashMap<>();
+    private final Map<String, ClassificationCorrection> byTemplate = new HashMap<>();
+    private final Map<String, List<Integer>> byWord = new HashMap<>();
+
+    /** @param all the oldest first */
+    ClassificationCorrectionIndex(List<ClassificationCorrection> all) {
+        this.all = all;
+        this.words = all.stream()
+                .map(each -> wordsOf(new NormalizedWords(each.template())).keySet())
+                .toList();
+        for (int i = 0; i < all.size(); i++) {
+            byId.put(all.get(i).patternId(), all.get(i));
+            byTemplate.put(all.get(i).template(), all.get(i));
+            for (String word : words.get(i)) {
+                byWord.computeIfAbsent(word, _ -> new ArrayList<>()).add(i);
+            }
+        }
+    }
+
+    /** The words that tell templates apart, each with its place. */
+    private static Map<String, Integer> wordsOf(NormalizedWords template) {
+        Map<String, Integer> places = new LinkedHashMap<>();
+        for (int i = 0; i < template.count(); i++) {
+            String word = template.get(i);
+            if (word.length() > 1 && !FILLERS.contains(word)) {
+                places.putIfAbsent(word, i);
+            }
+        }
+        return places;
+    }
+
+    List<String> ids() {
+        return all.stream().map(ClassificationCorrection::patternId).toList();
+    }
+
+    /** The corrections of a pattern with these ids, in their order, and then that of its template. The first one counts. */
+    List<ClassificationCorrection> of(List<String> ids, String template) {
+        return Stream.concat(ids.stream().map(byId::get), Stream.ofNullable(byTemplate.get(template)))
+                .filter(Objects::nonNull)
+                .distinct()
+                .toList();
+    }
+
+    /** The most similar first, and of equally similar ones the latest. */
+    List<Similar> similarTo(NormalizedWords template) {
+        if (all.isEmpty()) {
+            return List.of();
+        }
+        Map<String, Integer> own = wordsOf(template);
+        int[] common = new int[all.size()];
+        own.keySet().forEach(word -> byWord.getOrDefault(word, List.of()).forEach(index -> common[index]++));
+        Function<Integer, Double> similarity =
+                i -> common[i] / (double) (own.size() + words.get(i).size() - common[i]);
+        return IntStream.range(0, common.length)
+                .filter(i -> common[i] >= 2 && similarity.apply(i) >= SIMILARITY_MIN)
+                .boxed()
+                .sorted(Comparator.comparing(similarity).thenComparing(i -> i).reversed())
+                .limit(SIMILAR_MAX)
+                .map(i -> new Similar(
+                        all.get(i),
+                        similarity.apply(i),
+                        own.entrySet().stream()
+                                .filter(word -> words.get(i).contains(word.getKey()))
+                                .map(word -> template.original(word.getValue(), word.getValue() + 1))
+                                .distinct()
+                                .collect(Collectors.joining(" "))))
+                .toList();
+    }
+}

@@ -1,0 +1,79 @@
+package io.synap.logs.analysis.classify;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The words of a line, as rules compare them: in lower case and without a plural s. Signs separate words, and so do the capitals
+ * in {@code NullPointerException}. {@code cannot} and {@code can't} are {@code can not}. Immutable.
+ */
+final class NormalizedWords {
+    /** Further words are not read. */
+    private static final int COUNT_MAX = 200;
+
+    private final String text;
+    private final List<Word> words = new ArrayList<>();
+
+    private record Word(String text, int start, int end) {}
+
+    NormalizedWords(String text) {
+        this.text = text;
+        int at = 0;
+        while (at < text.length() && words.size() < COUNT_MAX) {
+            at = Character.isLetterOrDigit(text.charAt(at)) ? read(at) : at + 1;
+        }
+    }
+
+    /** Adds the word that starts here, and returns its end. */
+    private int read(int start) {
+        int end = start + 1;
+        while (end < text.length() && Character.isLetterOrDigit(text.charAt(end)) && !startsWord(end)) {
+            end++;
+        }
+        String word = text.substring(start, end).toLowerCase(Locale.ROOT);
+        boolean isShortened = word.endsWith("n") && (text.startsWith("'t", end) || text.startsWith("’t", end));
+        if (isShortened || word.equals("cannot")) {
+            end += isShortened ? 2 : 0;
+            add(word.startsWith("can") ? "can" : word.substring(0, word.length() - 1), start, end);
+            add("not", start, end);
+        } else {
+            add(word, start, end);
+        }
+        return end;
+    }
+
+    private boolean startsWord(int at) {
+        return Character.isUpperCase(text.charAt(at))
+                && (Character.isLowerCase(text.charAt(at - 1))
+                        || (at + 1 < text.length() && Character.isLowerCase(text.charAt(at + 1))));
+    }
+
+    private void add(String word, int start, int end) {
+        boolean isPlural = word.length() > 3 && word.endsWith("s") && !word.endsWith("ss");
+        words.add(new Word(isPlural ? word.substring(0, word.length() - 1) : word, start, end));
+    }
+
+    int count() {
+        return words.size();
+    }
+
+    String get(int index) {
+        return words.get(index).text();
+    }
+
+    /** {@code 4xx} for a number such as 404; else empty. */
+    String statusClass(int index) {
+        String word = get(index);
+        return word.length() == 3 && word.chars().allMatch(Character::isDigit) ? word.charAt(0) + "xx" : "";
+    }
+
+    List<String> all() {
+        return words.stream().map(Word::text).toList();
+    }
+
+    /** The text of the words from one index to before another. */
+    String original(int from, int to) {
+        return text.substring(words.get(from).start(), words.get(to - 1).end());
+    }
+}

@@ -1,0 +1,207 @@
+package io.synap.logs.analysis.classify;
+
+import io.synap.logs.analysis.classify.PatternClassification.Evidence;
+import io.synap.logs.parse.CharScanner;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.store.LogProjectStore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Classifies patterns by the rules and the corrections that a project had at one moment. Immutable, thread-safe. */
+public final class PatternClassifier {
+    /** A rule of this weight names a cause, so its words report a failure also at the level info or without a level. */
+    private static final int CAUSE_WEIGHT = 7;
+
+    private static final double CORRECTION_WEIGHT = 100;
+    /** Of a correction for a template with the same words. It falls with the square of the similarity. */
+    private static final double SIMILAR_WEIGHT = 36;
+    /** Any evidence for a severity outweighs the level, so a distant template gives none. */
+    private static final double SEVERITY_SIMILARITY = 0.5;
+    /** "opened" and "failed" can be the only difference, so only a close template decides whether there is an error at all. */
+    private static final double CLOSE_SIMILARITY = 0.75;
+    /** Counts against every category, so that weak evidence gives a low confidence. */
+    private static final double DOUBT = 2;
+
+    private static final int EVIDENCE_MAX = 8;
+    private static final int MATCHED_CHARS_MAX = 200;
+
+    private final ClassificationRuleSet rules;
+    private final ClassificationCorrectionIndex corrections;
+
+    PatternClassifier(List<ClassificationRule> own, List<ClassificationCorrection> corrections) {
+        this.rules = ClassificationRuleSet.with(own);
+        this.corrections = new ClassificationCorrectionIndex(corrections);
+    }
+
+    /**
+     * Reads the rules and the corrections of a project. Use the result for many patterns.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    public static PatternClassifier of(LogProjectStore store, String project) {
+        return of(new ClassificationRuleStore(store, project).read());
+    }
+
+    static PatternClassifier of(ClassificationRuleStore.Content content) {
+        return new PatternClassifier(RuleFileParser.read(content.rules()), content.corrections());
+    }
+
+    /**
+     * Classifies a pattern. It finds the pattern's own correction by the template.
+     *
+     * @param level the most severe one of its entries
+     * @param example a whole entry with its stack trace; may be empty
+     */
+    public PatternClassification classify(String template, String level, String example) {
+        return classify(List.of(), template, level, example);
+    }
+
+    /** The ids under which patterns were corrected. Some can be former ones. */
+    public List<String> correctedIds() {
+        return corrections.ids();
+    }
+
+    /** Classifies a stored pattern, as its details show it. */
+    public PatternClassification classify(SampledPattern pattern) {
+        return classify(
+                pattern.ids(),
+                pattern.summary().template(),
+                pattern.summary().severity(),
+                pattern.example().get());
+    }
+
+    /** @param ids of the pattern, the present one first; they find its correction also after its template has changed */
+    public PatternClassification classify(List<String> ids, String template, String level, String example) {
+        LogEntryLevel parsed = LogEntryLevel.of(level);
+        List<LogEntryExcerpt> passages = LogEntryExcerpt.of(template, example);
+        List<Evidence> evidence = new ArrayList<>();
+        boolean isError = parsed.compareTo(LogEntryLevel.WARN) >= 0;
+        List<ClassificationCorrection> own = corrections.of(ids, template);
+        if (!own.isEmpty()) {
+            ClassificationCorrection first = own.getFirst();
+            evidence.add(new Evidence(
+                    "correction:" + first.patternId(), first.category(), first.severity(), "", CORRECTION_WEIGHT));
+            isError = true;
+        }
+        for (ClassificationCorrectionIndex.Similar each :
+                corrections.similarTo(passages.getFirst().words())) {
+            boolean isClose = each.similarity() >= CLOSE_SIMILARITY;
+            if (!own.contains(each.correction())
+                    && (isClose || each.correction().category() != ErrorCategory.NONE)) {
+                evidence(each).ifPresent(evidence::add);
+                isError |= isClose && each.correction().category() != null;
+            }
+        }
+        for (ClassificationRuleSet.Match each : rules.match(passages)) {
+            boolean reportsFailure = reportsFailure(each, parsed);
+            if (each.rule().category() != null || each.rule().severity() != null || (reportsFailure && !isError)) {
+                evidence.add(evidence(each, parsed));
+            }
+            isError |= reportsFailure;
+        }
+        return isError
+                ? decide(evidence, parsed, own.isEmpty() ? null : own.getFirst().category())
+                : PatternClassification.NO_ERROR;
+    }
+
+    private static boolean reportsFailure(ClassificationRuleSet.Match match, LogEntryLevel level) {
+        ClassificationRule rule = match.rule();
+        boolean namesCause =
+                rule.category() != null && rule.weight() >= CAUSE_WEIGHT && match.share() > LogEntryExcerpt.HEADER;
+        return level == LogEntryLevel.UNKNOWN
+                ? namesCause || (rule.failure() && match.share() >= LogEntryExcerpt.TEMPLATE)
+                : namesCause && level == LogEntryLevel.INFO;
+    }
+
+    private static Optional<Evidence> evidence(ClassificationCorrectionIndex.Similar similar) {
+        ClassificationCorrection correction = similar.correction();
+        ErrorSeverity severity = similar.similarity() >= SEVERITY_SIMILARITY ? correction.severity() : null;
+        double weight = rounded(SIMILAR_WEIGHT * similar.similarity() * similar.similarity());
+        return correction.category() == null && severity == null
+                ? Optional.empty()
+                : Optional.of(new Evidence(
+                        "similar:" + correction.patternId(),
+                        correction.category(),
+                        severity,
+                        CharScanner.cut(similar.words(), MATCHED_CHARS_MAX),
+                        weight));
+    }
+
+    private static Evidence evidence(ClassificationRuleSet.Match match, LogEntryLevel level) {
+        ClassificationRule rule = match.rule();
+        // The program knows better than a general rule that it cannot go on.
+        boolean isOverruled = level == LogEntryLevel.FATAL
+                && ClassificationRuleSet.BUILT_IN.rules().contains(rule);
+        double weight = rule.category() == null && rule.severity() == null ? 0 : match.weight();
+        return new Evidence(
+                rule.id(),
+                rule.category(),
+                isOverruled ? null : rule.severity(),
+                CharScanner.cut(match.words(), MATCHED_CHARS_MAX),
+                rounded(weight));
+    }
+
+    private static PatternClassification decide(
+            List<Evidence> evidence, LogEntryLevel level, @Nullable ErrorCategory corrected) {
+        evidence.sort(Comparator.comparingDouble(Evidence::weight).reversed());
+        Map<ErrorCategory, Double> scores = scores(evidence);
+        ErrorCategory category = corrected != null
+                ? corrected
+                : scores.entrySet().stream()
+                        .max(Map.Entry.comparingByValue())
+                        .map(Map.Entry::getKey)
+                        .orElse(ErrorCategory.CODE);
+        double score = scores.getOrDefault(category, 0.0);
+        scores.remove(category);
+        double rival = scores.values().stream().max(Double::compare).orElse(0.0);
+        double confidence = corrected != null ? 1 : rounded(score / (score + rival + DOUBT));
+
+        Map<Boolean, List<Evidence>> agrees = evidence.stream()
+                .collect(Collectors.partitioningBy(each -> each.category() == null || each.category() == category));
+        List<Evidence> shown = new ArrayList<>(agrees.getOrDefault(true, List.of()));
+        Optional<ErrorSeverity> named =
+                shown.stream().map(Evidence::severity).filter(Objects::nonNull).findFirst();
+        ErrorSeverity severity = category == ErrorCategory.NONE ? ErrorSeverity.NONE : named.orElse(severityOf(level));
+        if (named.isEmpty() && category != ErrorCategory.NONE) {
+            shown.add(new Evidence("level", null, severity, level.text(), 0));
+        }
+        shown.addAll(agrees.getOrDefault(false, List.of()));
+        return new PatternClassification(
+                category,
+                severity,
+                confidence,
+                shown.stream().limit(EVIDENCE_MAX).toList());
+    }
+
+    /** Each further reason counts half as much as the one before, so that many weak ones do not outweigh a cause. */
+    private static Map<ErrorCategory, Double> scores(List<Evidence> strongestFirst) {
+        Map<ErrorCategory, Double> scores = new EnumMap<>(ErrorCategory.class);
+        for (Evidence each : strongestFirst.reversed()) {
+            if (each.category() != null) {
+                scores.merge(each.category(), each.weight(), (weaker, weight) -> weight + weaker / 2);
+            }
+        }
+        return scores;
+    }
+
+    private static ErrorSeverity severityOf(LogEntryLevel level) {
+        return switch (level) {
+            case FATAL -> ErrorSeverity.CRITICAL;
+            case ERROR -> ErrorSeverity.HIGH;
+            case WARN, UNKNOWN -> ErrorSeverity.MEDIUM;
+            case INFO, DEBUG, TRACE -> ErrorSeverity.LOW;
+        };
+    }
+
+    private static double rounded(double value) {
+        return Math.round(value * 100) / 100.0;
+    }
+}

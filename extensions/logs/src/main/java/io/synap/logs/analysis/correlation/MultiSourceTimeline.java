@@ -1,0 +1,199 @@
+package io.synap.logs.analysis.correlation;
+
+import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
+import io.synap.logs.analysis.correlation.ClockSkewEstimator.Clock;
+import io.synap.logs.analysis.correlation.ClockSkewEstimator.Origin;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** Several sources on one timeline: their counts in the same buckets, and their important entries. Confined to one thread. */
+final class MultiSourceTimeline {
+    private static final int CANDIDATES_MAX = 10_000;
+    private static final long DAY_MILLIS = 86_400_000;
+
+    /** A source with the number of its records, and of its errors, in each bucket. */
+    record Lane(
+            String project,
+            String source,
+            @Nullable String name,
+            long records,
+            long firstMs,
+            long lastMs,
+            ClockSkew skew,
+            List<Long> counts,
+            List<Long> errors) {}
+
+    /**
+     * @param timeMs on the common timeline
+     * @param count how many records of its pattern it stands for
+     */
+    record Entry(
+            long timeMs,
+            long loggedMs,
+            String project,
+            String source,
+            String recordId,
+            String level,
+            String patternId,
+            String message,
+            long count) {
+        private Entry and(Entry other) {
+            Entry first = other.timeMs < timeMs || (other.timeMs == timeMs && other.recordId.compareTo(recordId) < 0)
+                    ? other
+                    : this;
+            return new Entry(
+                    first.timeMs,
+                    first.loggedMs,
+                    project,
+                    source,
+                    first.recordId,
+                    level,
+                    patternId,
+                    first.message,
+                    count + other.count);
+        }
+    }
+
+    record Result(long startMs, long bucketMs, boolean skewApplied, List<Lane> sources, List<Entry> entries) {}
+
+    /** Warnings and errors have an entry for each bucket, and other patterns only one. */
+    private record Key(Origin origin, String patternId, LogEntryLevel level, long bucket) {}
+
+    private static final class Counts {
+        final Clock clock;
+        final long[] all;
+        final long[] errors;
+
+        Counts(Clock clock, int buckets) {
+            this.clock = clock;
+            all = new long[buckets];
+            errors = new long[buckets];
+        }
+    }
+
+    private final Map<Origin, Counts> lanes = new LinkedHashMap<>();
+    private final Map<Key, Entry> candidates = new HashMap<>();
+    private final boolean appliesSkew;
+    private final long startMillis;
+    private final long bucketMillis;
+    private final Set<String> limits;
+
+    MultiSourceTimeline(List<Clock> clocks, boolean appliesSkew, int bucketsMax, Set<String> limits) {
+        this.appliesSkew = appliesSkew;
+        this.limits = limits;
+        long first = clocks.stream()
+                .mapToLong(each -> each.firstMillis - shift(each))
+                .min()
+                .orElse(0);
+        long last = clocks.stream()
+                .mapToLong(each -> each.lastMillis - shift(each))
+                .max()
+                .orElse(0);
+        long least = (last - first) / (bucketsMax - 1) + 1;
+        bucketMillis = LongStream.of(10, 100, 1000, 5000, 15_000, 60_000, 300_000, 900_000, 3_600_000, 21_600_000)
+                .filter(each -> each >= least)
+                .findFirst()
+                .orElse(Math.ceilDiv(least, DAY_MILLIS) * DAY_MILLIS);
+        startMillis = Math.floorDiv(first, bucketMillis) * bucketMillis;
+        clocks.forEach(each ->
+                lanes.put(each.origin, new Counts(each, (int) ((last - startMillis) / bucketMillis) + 1)));
+    }
+
+    private long shift(Clock clock) {
+        return appliesSkew ? clock.skew.offset() : 0;
+    }
+
+    void add(Found record) {
+        Counts lane = lanes.get(Origin.of(record));
+        // A record can have arrived since the clocks were compared.
+        if (lane == null
+                || record.entry().continuation()
+                || record.timeMillis() < lane.clock.firstMillis
+                || record.timeMillis() > lane.clock.lastMillis) {
+            return;
+        }
+        long millis = record.timeMillis() - shift(lane.clock);
+        int bucket = (int) ((millis - startMillis) / bucketMillis);
+        LogEntryLevel level = record.entry().level();
+        lane.all[bucket]++;
+        lane.errors[bucket] += level.compareTo(LogEntryLevel.ERROR) >= 0 ? 1 : 0;
+        candidates.merge(
+                new Key(
+                        lane.clock.origin,
+                        record.patternId(),
+                        level,
+                        level.compareTo(LogEntryLevel.WARN) >= 0 ? bucket : -1),
+                new Entry(
+                        millis,
+                        record.timeMillis(),
+                        record.project(),
+                        record.source(),
+                        record.id(),
+                        level.text(),
+                        record.patternId(),
+                        AnomalyTextFormat.cut(record.entry().message()),
+                        1),
+                Entry::and);
+        if (candidates.size() > CANDIDATES_MAX) {
+            limits.add("There are too many different entries; the counts of those that are shown can be too low.");
+            ranked().subList(CANDIDATES_MAX / 2, candidates.size()).forEach(candidates::remove);
+        }
+    }
+
+    /** The first of each warning and error, then their repeats, and then the other patterns, the rarest first. */
+    private List<Key> ranked() {
+        List<Map.Entry<Key, Entry>> all = new ArrayList<>(candidates.entrySet());
+        all.sort(Comparator.comparingLong(
+                        (Map.Entry<Key, Entry> each) -> each.getValue().timeMs())
+                .thenComparing(each -> each.getValue().recordId()));
+        Set<Key> seen = new HashSet<>();
+        Map<Key, Long> ranks = new HashMap<>();
+        for (Map.Entry<Key, Entry> each : all) {
+            Key key = each.getKey();
+            boolean isFirst = seen.add(new Key(key.origin(), key.patternId(), key.level(), 0));
+            ranks.put(
+                    key,
+                    key.bucket() < 0
+                            ? each.getValue().count()
+                            : (isFirst ? -3L : -1L) - (key.level() == LogEntryLevel.WARN ? 0 : 1));
+        }
+        return all.stream()
+                .map(Map.Entry::getKey)
+                .sorted(Comparator.comparingLong(each -> ranks.getOrDefault(each, 0L)))
+                .toList();
+    }
+
+    /** @param names gives the name of a file, or null */
+    Result result(int entriesMax, Function<Origin, @Nullable String> names) {
+        List<Lane> shown = lanes.values().stream()
+                .map(each -> new Lane(
+                        each.clock.origin.project(),
+                        each.clock.origin.source(),
+                        names.apply(each.clock.origin),
+                        each.clock.records,
+                        each.clock.firstMillis - shift(each.clock),
+                        each.clock.lastMillis - shift(each.clock),
+                        each.clock.skew,
+                        Arrays.stream(each.all).boxed().toList(),
+                        Arrays.stream(each.errors).boxed().toList()))
+                .toList();
+        List<Entry> entries = ranked().stream()
+                .limit(entriesMax)
+                .map(candidates::get)
+                .sorted(Comparator.comparingLong(Entry::timeMs))
+                .toList();
+        return new Result(startMillis, bucketMillis, appliesSkew, shown, entries);
+    }
+}

@@ -1,0 +1,108 @@
+package io.synap.logs.analysis.correlation;
+
+import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
+import io.synap.logs.analysis.anomaly.RobustStatistics;
+import io.synap.logs.parse.ParsedLogEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The times at which a source logged trace and request ids. It keeps those with the lowest hashes, so that all sources
+ * keep the same ones. Confined to one thread.
+ */
+final class TraceIdSkewEstimator {
+    private static final int IDS_MAX = 4000;
+    private static final int MATCHES_MIN = 3;
+    private static final int SEARCHED_CHARS_MAX = 500;
+    private static final String NAMES = "(?i:(?:request|req|correlation)[-_. ]?id)";
+    private static final Pattern NAME = Pattern.compile("(?i:(?:x|http)[-_.])?" + NAMES);
+    private static final Pattern IN_TEXT = Pattern.compile(
+            NAMES + "[=:\"' \\[]{1,4}([\\w-]{4,64})|(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})");
+
+    private record Span(long first, long last) {
+        Span and(Span other) {
+            return new Span(Math.min(first, other.first), Math.max(last, other.last));
+        }
+
+        double middle() {
+            return (double) (first + last) / 2;
+        }
+
+        double length() {
+            return (double) (last - first);
+        }
+    }
+
+    private final TreeMap<Long, Span> spans = new TreeMap<>();
+
+    /** @param attribute that has the id; empty for the usual places */
+    void add(ParsedLogEntry entry, long millis, String attribute) {
+        String id = attribute.isEmpty() ? id(entry) : entry.fields().getOrDefault(attribute, "");
+        if (id.isEmpty() || id.equals("-")) {
+            return;
+        }
+        long hash = 0;
+        for (int i = 0; i < id.length(); i++) {
+            hash = (hash ^ Character.toLowerCase(id.charAt(i))) * 0x9E3779B97F4A7C15L;
+            hash ^= hash >>> 29;
+        }
+        spans.merge(hash, new Span(millis, millis), Span::and);
+        if (spans.size() > IDS_MAX) {
+            spans.pollLastEntry();
+        }
+    }
+
+    private static String id(ParsedLogEntry entry) {
+        if (!entry.traceId().isEmpty()) {
+            return entry.traceId();
+        }
+        for (Map.Entry<String, String> each : entry.fields().entrySet()) {
+            if (NAME.matcher(each.getKey()).matches()) {
+                return each.getValue();
+            }
+        }
+        Matcher text =
+                IN_TEXT.matcher(entry.body()).region(0, Math.min(entry.body().length(), SEARCHED_CHARS_MAX));
+        return text.find() ? text.group(text.start(1) < 0 ? 2 : 1) : "";
+    }
+
+    /**
+     * Compares the middles of the times that both have logged for an id. If one calls the other and logs before and after that,
+     * the middles differ by at most half the difference of the lengths.
+     *
+     * @param stepMillis the precision of the times
+     */
+    @Nullable
+    ClockSkew against(TraceIdSkewEstimator base, long stepMillis) {
+        List<Double> offsets = new ArrayList<>();
+        List<Double> slacks = new ArrayList<>();
+        spans.forEach((id, own) -> {
+            Span other = base.spans.get(id);
+            if (other != null) {
+                offsets.add(own.middle() - other.middle());
+                slacks.add(Math.abs(own.length() - other.length()) / 2);
+            }
+        });
+        if (offsets.size() < MATCHES_MIN) {
+            return null;
+        }
+        double[] all = offsets.stream().mapToDouble(each -> each).toArray();
+        double offset = RobustStatistics.median(all);
+        double slack = RobustStatistics.median(
+                slacks.stream().mapToDouble(each -> each).toArray());
+        long uncertainty = (long) Math.ceil(Math.max(slack, 2 * RobustStatistics.spread(all, offset))) + stepMillis;
+        return new ClockSkew(
+                Math.round(offset),
+                uncertainty,
+                "shared_ids",
+                all.length,
+                "The median difference between the times of " + all.length + " shared ids is "
+                        + AnomalyTextFormat.duration(offset)
+                        + (slack > 0 ? "." : "; this includes the time that a request takes from one to the other."));
+    }
+}

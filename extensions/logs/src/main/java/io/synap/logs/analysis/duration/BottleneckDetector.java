@@ -1,0 +1,121 @@
+package io.synap.logs.analysis.duration;
+
+import io.synap.logs.mining.pattern.PatternLookup;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Aggregates the durations in records by pattern and name. Its memory is bounded, and below that bound the order of the
+ * records does not matter. Confined to one thread.
+ */
+public final class BottleneckDetector {
+    /** Each takes at most 20 KB. */
+    static final int SERIES_MAX = 500;
+
+    private static final MathContext DIGITS = new MathContext(5);
+    /** So that a duration of 0 has a logarithm. */
+    public static final double ZERO_MILLIS = 0.5;
+
+    /** @param factor from the first step to the last, along the trend */
+    public record Trend(String direction, double factor) {}
+
+    /** A change of the level, with the geometric means before and after it. */
+    public record Change(long timeMs, double beforeMs, double afterMs) {}
+
+    /** @param share of the total of all durations */
+    public record Bottleneck(
+            String patternId,
+            String template,
+            String name,
+            long count,
+            double totalMs,
+            double share,
+            double p50Ms,
+            double p95Ms,
+            double p99Ms,
+            double maxMs,
+            Trend trend,
+            List<Change> changePoints) {}
+
+    /**
+     * @param bottlenecks the greatest total first
+     * @param series how many there are, also beyond the limit of the list
+     * @param omittedDurations those that were not counted, because there were too many series
+     */
+    public record Result(List<Bottleneck> bottlenecks, int series, long omittedDurations) {}
+
+    private record Key(String patternId, String name) {}
+
+    private record Series(Key key, String template, DurationHistogram values, TimeStepSums logs) {}
+
+    private final PatternLookup patterns;
+    private final DurationExtractor durations = new DurationExtractor();
+    private final Map<Key, Series> series = new HashMap<>();
+    private long omitted;
+
+    public BottleneckDetector(PatternLookup patterns) {
+        this.patterns = patterns;
+    }
+
+    public void add(Found record) {
+        if (record.entry().continuation()) {
+            return;
+        }
+        durations.of(record.entry()).forEach((name, millis) -> {
+            Key key = new Key(record.patternId(), name);
+            if (series.size() == SERIES_MAX && !series.containsKey(key)) {
+                omitted++;
+                return;
+            }
+            Series own = series.computeIfAbsent(
+                    key, _ -> new Series(key, record.stored().template(), new DurationHistogram(), new TimeStepSums()));
+            own.values().add(millis);
+            own.logs().add(record.timeMillis(), Math.log(millis == 0 ? ZERO_MILLIS : millis));
+        });
+    }
+
+    public Result result(int limit) {
+        double total = series.values().stream()
+                .mapToDouble(each -> each.values().total())
+                .sum();
+        List<Bottleneck> greatest = series.values().stream()
+                .sorted(Comparator.comparingDouble(
+                                (Series each) -> -each.values().total())
+                        .thenComparing(each -> each.key().patternId())
+                        .thenComparing(each -> each.key().name()))
+                .limit(limit)
+                .map(each -> shown(each, total))
+                .toList();
+        return new Result(greatest, series.size(), omitted);
+    }
+
+    private Bottleneck shown(Series each, double total) {
+        DurationHistogram values = each.values();
+        DurationTrend course = new DurationTrend(each.logs());
+        String id = each.key().patternId();
+        return new Bottleneck(
+                id,
+                patterns.find(id).map(PatternSummary::template).orElse(each.template()),
+                each.key().name(),
+                values.count(),
+                Math.rint(values.total() * 1e6) / 1e6,
+                total == 0 ? 0 : rounded(values.total() / total),
+                rounded(values.percentile(50)),
+                rounded(values.percentile(95)),
+                rounded(values.percentile(99)),
+                rounded(values.max()),
+                course.trend(),
+                course.changes());
+    }
+
+    /** To five digits. */
+    public static double rounded(double value) {
+        return BigDecimal.valueOf(value).round(DIGITS).doubleValue();
+    }
+}

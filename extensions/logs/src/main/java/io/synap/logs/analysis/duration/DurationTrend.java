@@ -1,0 +1,126 @@
+package io.synap.logs.analysis.duration;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SortedMap;
+
+/**
+ * The trend of a duration over time. It works on the mean logarithm of each step, so a few slow calls change little,
+ * and changes are factors. Immutable.
+ */
+final class DurationTrend {
+    private static final int TREND_STEPS_MIN = 8;
+    /** Chance exceeds it once in 1,000 series. */
+    private static final double TREND_DEVIATIONS = 3.3;
+
+    private static final double TREND_FACTOR_MIN = 1.2;
+    private static final int LEVEL_STEPS_MIN = 3;
+    /** It is high because the best of many places is tested. */
+    private static final double CHANGE_DEVIATIONS = 5;
+
+    private static final double CHANGE_FACTOR_MIN = 1.25;
+
+    private final long[] starts;
+    private final double[] logs;
+
+    /** @param steps with the sums of logarithms */
+    DurationTrend(TimeStepSums steps) {
+        SortedMap<Long, TimeStepSums.Step> all = steps.byStart();
+        starts = all.keySet().stream().mapToLong(each -> each).toArray();
+        logs = all.values().stream()
+                .mapToDouble(each -> each.sum() / (double) each.count())
+                .toArray();
+    }
+
+    /** The test of Mann and Kendall decides, and the median of all slopes (Theil and Sen) gives the factor. */
+    BottleneckDetector.Trend trend() {
+        int size = logs.length;
+        if (size < TREND_STEPS_MIN) {
+            return new BottleneckDetector.Trend("unknown", 1);
+        }
+        double[] slopes = new double[size * (size - 1) / 2];
+        int pairs = 0;
+        double signs = 0;
+        for (int later = 1; later < size; later++) {
+            for (int earlier = 0; earlier < later; earlier++) {
+                double change = logs[later] - logs[earlier];
+                slopes[pairs++] = change / (later - earlier);
+                signs += Math.signum(change);
+            }
+        }
+        Arrays.sort(slopes);
+        double change = slopes[pairs / 2] * (size - 1);
+        double deviations = Math.abs(signs) / Math.sqrt(size * (size - 1.0) * (2.0 * size + 5) / 18);
+        boolean moves = deviations >= TREND_DEVIATIONS && Math.abs(change) >= Math.log(TREND_FACTOR_MIN);
+        return new BottleneckDetector.Trend(
+                !moves ? "steady" : change > 0 ? "rising" : "falling", BottleneckDetector.rounded(Math.exp(change)));
+    }
+
+    /** By binary segmentation. The levels are those between a change and its neighbours. */
+    List<BottleneckDetector.Change> changes() {
+        List<Integer> bounds = new ArrayList<>(List.of(0));
+        split(0, logs.length, bounds);
+        bounds.add(logs.length);
+        List<BottleneckDetector.Change> changes = new ArrayList<>();
+        for (int i = 1; i + 1 < bounds.size(); i++) {
+            double before = mean(bounds.get(i - 1), bounds.get(i));
+            double after = mean(bounds.get(i), bounds.get(i + 1));
+            if (Math.abs(after - before) >= Math.log(CHANGE_FACTOR_MIN)) {
+                changes.add(new BottleneckDetector.Change(
+                        starts[bounds.get(i)],
+                        BottleneckDetector.rounded(Math.exp(before)),
+                        BottleneckDetector.rounded(Math.exp(after))));
+            }
+        }
+        return changes;
+    }
+
+    private void split(int from, int to, List<Integer> bounds) {
+        int best = -1;
+        double explained = 0;
+        for (int at = from + LEVEL_STEPS_MIN; at <= to - LEVEL_STEPS_MIN; at++) {
+            double squares = Math.pow(mean(at, to) - mean(from, at), 2) * (at - from) * (to - at) / (to - from);
+            if (squares > explained) {
+                best = at;
+                explained = squares;
+            }
+        }
+        // What a straight line explains better is a trend.
+        if (best >= 0
+                && explained > CHANGE_DEVIATIONS * CHANGE_DEVIATIONS * noise(from, to)
+                && explained > explainedByLine(from, to)) {
+            split(from, best, bounds);
+            bounds.add(best);
+            split(best, to, bounds);
+        }
+    }
+
+    /** The variance, from the differences of neighbours, to which a change of the level adds little. */
+    private double noise(int from, int to) {
+        double squares = 0;
+        for (int i = from + 1; i < to; i++) {
+            squares += Math.pow(logs[i] - logs[i - 1], 2);
+        }
+        return squares / (2.0 * (to - from - 1));
+    }
+
+    private double explainedByLine(int from, int to) {
+        double products = 0;
+        double squares = 0;
+        for (int i = from; i < to; i++) {
+            double place = i - (from + to - 1) / 2.0;
+            products += place * logs[i];
+            squares += place * place;
+        }
+        return products * products / squares;
+    }
+
+    private double mean(int from, int to) {
+        double sum = 0;
+        for (int i = from; i < to; i++) {
+            sum += logs[i];
+        }
+        return sum / (to - from);
+    }
+}

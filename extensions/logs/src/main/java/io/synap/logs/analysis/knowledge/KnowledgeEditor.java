@@ -1,0 +1,199 @@
+package io.synap.logs.analysis.knowledge;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.parse.CharScanner;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Finds the entry of a request, and changes it within a {@link KnowledgeStore#change}. Immutable. */
+final class KnowledgeEditor {
+    private static final int VOTES_MAX = 1000;
+
+    private final LogProjectStore store;
+    private final KnowledgeStore knowledgeStore;
+
+    KnowledgeEditor(LogProjectStore store, KnowledgeStore knowledgeStore) {
+        this.store = store;
+        this.knowledgeStore = knowledgeStore;
+    }
+
+    static String checkId(String id) {
+        if (LogProjectStore.checkId("knowledge entry", id).startsWith(KnowledgeEntry.PUBLIC_PREFIX)) {
+            throw ExtensionRequest.invalid("the id of an entry must not start with " + KnowledgeEntry.PUBLIC_PREFIX);
+        }
+        return id;
+    }
+
+    private static SynapException notFound(ExtensionRequest request) {
+        return new SynapException(
+                ErrorCode.KNOWLEDGE_NOT_FOUND,
+                "the project has no entry with the id '" + CharScanner.cut(request.text("id"), 64) + "'");
+    }
+
+    /** An entry of the project, also a deleted one. */
+    KnowledgeEntrySummary own(ExtensionRequest request) {
+        return knowledgeStore.find(request.project(), request.text("id")).orElseThrow(() -> notFound(request));
+    }
+
+    /** An entry of the project or a public one, which is not deleted. */
+    KnowledgeEntry visible(ExtensionRequest request) {
+        String id = request.text("id");
+        return (id.startsWith(KnowledgeEntry.PUBLIC_PREFIX)
+                        ? knowledgeStore.findPublic(id)
+                        : knowledgeStore.find(request.project(), id))
+                .filter(entrySummary -> !entrySummary.isDeleted)
+                .flatMap(knowledgeStore::read)
+                .orElseThrow(() -> notFound(request));
+    }
+
+    /** Only the project of an entry can read its versions. */
+    KnowledgeEntry version(ExtensionRequest request) {
+        long version = request.integer("version", 0, 1, Long.MAX_VALUE);
+        return knowledgeStore
+                .versions(own(request))
+                .filter(entry -> entry.version() == version)
+                .findFirst()
+                .orElseThrow(() -> new SynapException(
+                        ErrorCode.KNOWLEDGE_NOT_FOUND,
+                        "the entry has no version " + version + "; it keeps its latest "
+                                + KnowledgeStore.VERSIONS_MAX));
+    }
+
+    private KnowledgeEntry expected(ExtensionRequest request, boolean alsoDeleted) {
+        KnowledgeEntry entry = knowledgeStore
+                .read(own(request))
+                .filter(found -> alsoDeleted || found.deletedMs() == 0)
+                .orElseThrow(() -> notFound(request));
+        if (request.integer("expected_version", entry.version(), 1, Long.MAX_VALUE) != entry.version()) {
+            throw new SynapException(
+                    ErrorCode.VERSION_MISMATCH,
+                    "the entry has version " + entry.version() + "; read it again before you change it");
+        }
+        return entry;
+    }
+
+    JsonNode create(ExtensionRequest request) {
+        String id = checkId(request.text("id", "k" + KnowledgeEntry.randomId()));
+        knowledgeStore.find(request.project(), id).ifPresent(other -> {
+            throw new SynapException(
+                    ErrorCode.KNOWLEDGE_EXISTS,
+                    other.isDeleted
+                            ? "a deleted entry has the id '" + id + "'; restore it, or delete it with hard=true"
+                            : "an entry has the id '" + id + "' already");
+        });
+        return edit(
+                request,
+                KnowledgeEntry.blank(request.project(), id, store.clock().millis()));
+    }
+
+    JsonNode update(ExtensionRequest request) {
+        return edit(request, expected(request, false));
+    }
+
+    /** An entry with only ids gets the template of the first. It then fits in other projects, and after an eviction. */
+    private JsonNode edit(ExtensionRequest request, KnowledgeEntry before) {
+        KnowledgeContent content = before.content().with(request.arguments());
+        if (!content.patternIds().isEmpty()
+                && request.has("pattern_ids")
+                && (content.template() + content.example()).isBlank()
+                && !request.has("template")) {
+            String template = new StoredPatternReader(store.rooms(before.project()))
+                    .sampled(content.patternIds().getFirst())
+                    .summary()
+                    .template();
+            content = content.with(SnakeCaseJson.MAPPER
+                    .createObjectNode()
+                    .put("template", CharScanner.cut(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
+        }
+        return save(request, before, content);
+    }
+
+    /** The visibility stays as it is. */
+    JsonNode restore(ExtensionRequest request) {
+        KnowledgeEntry before = expected(request, true);
+        ObjectNode former =
+                (request.has("version") ? version(request) : before).content().json();
+        return save(request, before, before.content().with(former.without("visibility")));
+    }
+
+    private JsonNode save(ExtensionRequest request, KnowledgeEntry before, KnowledgeContent content) {
+        KnowledgeEntry after = changed(request, before, content);
+        if (!after.equals(before)) {
+            knowledgeStore.put(List.of(after));
+            audit(request, before, after);
+        }
+        return after.shownTo(request.project());
+    }
+
+    /** @throws SynapException NO_PERMISSION, if it shows something to other projects and the caller may not administer this one */
+    KnowledgeEntry changed(ExtensionRequest request, KnowledgeEntry before, KnowledgeContent content) {
+        KnowledgeEntry after =
+                before.with(content, request.caller().user(), store.clock().millis());
+        if (content.published() && !after.equals(before)) {
+            request.caller().require(ProjectPermission.ADMIN, before.project());
+        }
+        return after;
+    }
+
+    static void audit(ExtensionRequest request, KnowledgeEntry before, KnowledgeEntry after) {
+        boolean isShown = after.content().published() && after.deletedMs() == 0;
+        if (isShown || (before.content().published() && before.deletedMs() == 0)) {
+            request.caller()
+                    .audit(
+                            isShown ? "knowledge.published" : "knowledge.withdrawn",
+                            Map.of("project", after.project(), "id", after.id(), "public_id", after.publicId()));
+        }
+    }
+
+    JsonNode delete(ExtensionRequest request) {
+        boolean hard = request.flag("hard");
+        KnowledgeEntry before = expected(request, hard);
+        KnowledgeEntry after = before.deletedAt(Math.max(1, store.clock().millis()));
+        if (hard) {
+            knowledgeStore.remove(own(request));
+        } else {
+            knowledgeStore.put(List.of(after));
+        }
+        audit(request, before, after);
+        return SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", before.id())
+                .put("deleted", true)
+                .put("removed", hard);
+    }
+
+    JsonNode vote(ExtensionRequest request) {
+        if (!request.has("helpful")) {
+            throw ExtensionRequest.invalid("helpful is missing");
+        }
+        return vote(request, Optional.of(request.flag("helpful")));
+    }
+
+    JsonNode undoVote(ExtensionRequest request) {
+        return vote(request, Optional.empty());
+    }
+
+    private JsonNode vote(ExtensionRequest request, Optional<Boolean> helpful) {
+        KnowledgeEntry before = visible(request);
+        Map<String, Boolean> votes = new HashMap<>(before.votes());
+        votes.compute(request.caller().user(), (_, _) -> helpful.orElse(null));
+        if (votes.size() > VOTES_MAX) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "an entry keeps the votes of " + VOTES_MAX + " users");
+        }
+        KnowledgeEntry after = before.withVotes(votes);
+        if (!after.equals(before)) {
+            knowledgeStore.put(List.of(after));
+        }
+        return after.shownTo(request.project(), request.caller().user());
+    }
+}

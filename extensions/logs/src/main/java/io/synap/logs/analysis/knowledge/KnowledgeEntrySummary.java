@@ -1,0 +1,48 @@
+package io.synap.logs.analysis.knowledge;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** An entry's on-heap summary: enough to select it, and its offsets in the room. Thread-safe. */
+final class KnowledgeEntrySummary {
+    final String project;
+    final String id;
+    final String publicId;
+    final long version;
+    final long updatedMs;
+    final boolean isPublic;
+    final boolean isDeleted;
+    final List<String> patternIds;
+    /** Of its versions, the oldest first. Nobody changes it. */
+    final long[] offsets;
+
+    /** The same for the bytes of their events. */
+    final int[] sizes;
+
+    /** By the built-in encoder; null until a suggestion needs it. */
+    volatile byte @Nullable [] words;
+    /** The same by the model. */
+    volatile byte @Nullable [] meaning;
+
+    KnowledgeEntrySummary(KnowledgeEntry entry, long[] offsets, int[] sizes) {
+        project = entry.project().intern();
+        id = entry.id();
+        publicId = entry.publicId();
+        version = entry.version();
+        updatedMs = entry.updatedMs();
+        isPublic = entry.content().published();
+        isDeleted = entry.deletedMs() != 0;
+        patternIds = List.copyOf(entry.content().patternIds());
+        this.offsets = offsets;
+        this.sizes = sizes;
+    }
+
+    /** Of its present version. */
+    int bytes() {
+        return sizes[sizes.length - 1];
+    }
+
+    long offset() {
+        return offsets[offsets.length - 1];
+    }
+}

@@ -1,0 +1,162 @@
+package io.synap.logs.analysis.knowledge;
+
+import io.synap.logs.analysis.knowledge.KnowledgeSuggester.Reason;
+import io.synap.logs.query.semantic.MessageTerms;
+import io.synap.logs.parse.CharScanner;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Matches entries against a pattern or a text. An entry's score does not depend on other entries. Immutable. */
+final class KnowledgeMatcher {
+    /** An entry with less is unrelated. */
+    private static final double RELEVANCE_MIN = 0.35;
+    /** For a pattern that reports no error. It often has the words of the errors of its subject. */
+    private static final double ROUTINE_RELEVANCE_MIN = 0.65;
+
+    private static final double PATTERN_SCORE = 0.95;
+    private static final double TEMPLATE_SCORE = 0.9;
+    /** Of words and of meaning. */
+    private static final double TEXT_SCORE_MAX = 0.85;
+    /** The share of the way to 1 or to 0 that votes can move a score. */
+    private static final double FEEDBACK_MAX = 0.5;
+    /** As if so many users were undecided. */
+    private static final int VOTES_PRIOR = 3;
+
+    private static final String VARIABLE = "<*>";
+    /** With fewer, a template or the synonyms of a text would fit many subjects. */
+    private static final int WORDS_MIN = 2;
+
+    private static final int VECTOR_CHARS_MAX = 300;
+
+    private final Set<String> patternIds;
+    private final List<String> texts;
+    private final List<MessageTerms> wordings;
+    private final String line;
+    private final double relevanceMin;
+
+    /**
+     * @param texts messages, templates or questions about the same thing
+     * @param line an example of the pattern, or empty. It counts only for templates, because its header has other words
+     */
+    KnowledgeMatcher(Set<String> patternIds, List<String> texts, String line, boolean isRoutine) {
+        this.line = blanks(CharScanner.cut(line, KnowledgeContent.MESSAGE_CHARS_MAX));
+        relevanceMin = isRoutine ? ROUTINE_RELEVANCE_MIN : RELEVANCE_MIN;
+        this.patternIds = patternIds;
+        this.texts = texts.stream()
+                .map(text -> blanks(CharScanner.cut(text, KnowledgeContent.MESSAGE_CHARS_MAX)))
+                // The first line of a stack trace says the most.
+                .flatMap(text -> Stream.concat(Stream.of(text), text.lines().limit(1)))
+                .filter(text -> !text.isEmpty())
+                .distinct()
+                .toList();
+        wordings = this.texts.stream().map(MessageTerms::new).toList();
+    }
+
+    private static String blanks(String text) {
+        return text.strip()
+                .lines()
+                .map(line -> line.strip().replaceAll("\\s+", " "))
+                .collect(Collectors.joining("\n"));
+    }
+
+    /** What the vector of an entry is made of. */
+    static String plain(KnowledgeContent entry) {
+        String message = entry.template().isBlank() ? entry.example() : entry.template();
+        return CharScanner.cut(MessageTerms.plain(entry.title() + " " + message), VECTOR_CHARS_MAX);
+    }
+
+    /** What its own vectors are made of. */
+    List<String> plain() {
+        return wordings.stream()
+                .map(MessageTerms::plain)
+                .filter(text -> !text.isEmpty())
+                .toList();
+    }
+
+    Optional<String> patternAmong(List<String> ids) {
+        return ids.stream().filter(patternIds::contains).findFirst();
+    }
+
+    /**
+     * Why an entry fits, the strongest first; empty if it is unrelated.
+     *
+     * @param similarity by the model, from 0 to 1; 0 without one
+     */
+    List<Reason> reasons(KnowledgeContent entry, double similarity) {
+        List<Reason> all = new ArrayList<>();
+        patternAmong(entry.patternIds()).ifPresent(id -> all.add(new Reason("pattern", PATTERN_SCORE, id)));
+        if (sharesTemplate(line, entry) || texts.stream().anyMatch(text -> sharesTemplate(text, entry))) {
+            all.add(new Reason("template", TEMPLATE_SCORE, "the message has the same form"));
+        }
+        List<MessageTerms> parts = Stream.of(entry.title(), entry.template(), entry.example())
+                .map(MessageTerms::new)
+                .toList();
+        MessageTerms whole = new MessageTerms(String.join(
+                " ", entry.title(), entry.template(), entry.example(), entry.cause(), String.join(" ", entry.tags())));
+        Reason words = new Reason("words", 0, "");
+        double synonyms = 0;
+        for (MessageTerms asked : wordings) {
+            MessageTerms.Share known = asked.foundIn(whole);
+            for (MessageTerms part : parts) {
+                MessageTerms.Share found = part.foundIn(asked);
+                double literal = TEXT_SCORE_MAX * Math.sqrt(known.literal() * found.literal());
+                if (literal > words.score()) {
+                    words = new Reason("words", literal, String.join(", ", asked.sharedWith(whole)));
+                }
+                if (asked.size() >= WORDS_MIN) {
+                    synonyms = Math.max(synonyms, TEXT_SCORE_MAX * Math.sqrt(known.similar() * found.similar()));
+                }
+            }
+        }
+        all.add(words);
+        if (TEXT_SCORE_MAX * similarity > synonyms) {
+            all.add(new Reason("meaning", TEXT_SCORE_MAX * similarity, "the model finds the texts similar"));
+        } else if (new Reason("", synonyms, "").score() > words.score()) {
+            all.add(new Reason("meaning", synonyms, "the texts have words of similar meaning"));
+        }
+        return all.stream()
+                .filter(reason -> reason.score() >= relevanceMin)
+                .sorted(Comparator.comparingDouble(Reason::score).reversed())
+                .toList();
+    }
+
+    /** What votes add to the score of a related entry. It can be negative. */
+    static double feedback(double relevance, long helpful, long unhelpful) {
+        double shift = FEEDBACK_MAX * (helpful - unhelpful) / (helpful + unhelpful + VOTES_PRIOR);
+        return shift * (shift > 0 ? 1 - relevance : relevance);
+    }
+
+    /** The text fits the entry's template, or is a template that has widened since the entry was written. */
+    private static boolean sharesTemplate(String text, KnowledgeContent entry) {
+        String template = blanks(entry.template());
+        return (fits(template, text) && new MessageTerms(template).size() >= WORDS_MIN)
+                || (text.contains(VARIABLE)
+                        && Stream.of(template, blanks(entry.example()))
+                                .anyMatch(own -> fits(text, own)
+                                        && new MessageTerms(text).size()
+                                                >= Math.max(WORDS_MIN, new MessageTerms(own).size() / 2.0)));
+    }
+
+    /** A template of one line must fit one line. Else its words could be anywhere in a stack trace. */
+    private static boolean fits(String template, String text) {
+        return (template.contains("\n") ? Stream.of(text) : text.lines()).anyMatch(part -> hasInOrder(template, part));
+    }
+
+    /** Whether the text has the constant parts of the template. A header can be before them, and more after. */
+    private static boolean hasInOrder(String template, String text) {
+        int from = 0;
+        for (String constant : template.split("<\\*>", -1)) {
+            int at = text.indexOf(constant, from);
+            if (at < 0) {
+                return false;
+            }
+            from = at + constant.length();
+        }
+        return true;
+    }
+}

@@ -1,0 +1,297 @@
+package io.synap.logs.analysis.knowledge;
+
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.codec.Codec;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.room.RoomSettings;
+import io.synap.client.transport.Durability;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries of all projects: a compacted room, and a {@link KnowledgeEntrySummary} of each on the heap. Its methods wait for the server.
+ * Thread-safe.
+ *
+ * <p>Each change is one event, so it is never half done. The versions of an entry take {@link #VERSIONS_MAX} keys in turn, and
+ * compaction drops the oldest. A vote or a soft deletion replaces the event of the present version.
+ */
+final class KnowledgeStore {
+    static final String ROOM = ProjectRooms.KNOWLEDGE;
+    static final int VERSIONS_MAX = 20;
+
+    private static final int PROJECT_BYTES_MAX = 32 << 20;
+    private static final int BATCH_EVENTS = 20;
+    /** Of a reading that changes overtake. */
+    private static final int ATTEMPTS_MAX = 3;
+
+    private final LogProjectStore store;
+    private final BlockingRooms<byte[]> rooms;
+    private final BlockingRooms<byte[]> durable;
+    /** Readers do not need it, so they wait for the disk only during a removal. */
+    private final Object writing = new Object();
+
+    /** By project and id, and in {@link #published} by the public id. */
+    private final Map<String, KnowledgeEntrySummary> cards = new HashMap<>();
+
+    private final Map<String, KnowledgeEntrySummary> published = new HashMap<>();
+    private long epoch;
+    private long nextOffset;
+    private long events;
+
+    KnowledgeStore(LogProjectStore store) {
+        this.store = store;
+        rooms = store.client().rooms(Codec.bytes()).blocking();
+        durable = store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
+    }
+
+    /** Those of a project, also the deleted ones. */
+    List<KnowledgeEntrySummary> of(String project) {
+        return select(entrySummary -> entrySummary.project.equals(project));
+    }
+
+    /** Those of a project and the public ones, if neither they nor their project are deleted. */
+    List<KnowledgeEntrySummary> visibleTo(String project) {
+        Map<String, Boolean> exists = new HashMap<>();
+        return select(entrySummary ->
+                        !entrySummary.isDeleted && (entrySummary.isPublic || entrySummary.project.equals(project)))
+                .stream()
+                .filter(entrySummary -> exists.computeIfAbsent(entrySummary.project, this::exists))
+                .toList();
+    }
+
+    private boolean exists(String project) {
+        return store.catalogue()
+                .find(MetadataStore.PROJECTS, project, "")
+                .filter(found -> found.deletedMillis() == 0)
+                .isPresent();
+    }
+
+    private synchronized List<KnowledgeEntrySummary> select(Predicate<KnowledgeEntrySummary> wanted) {
+        refresh();
+        return cards.values().stream().filter(wanted).toList();
+    }
+
+    /** Also a deleted one. */
+    synchronized Optional<KnowledgeEntrySummary> find(String project, String id) {
+        refresh();
+        return Optional.ofNullable(cards.get(project + "/" + id));
+    }
+
+    Optional<KnowledgeEntrySummary> findPublic(String publicId) {
+        KnowledgeEntrySummary entrySummary;
+        synchronized (this) {
+            refresh();
+            entrySummary = published.get(publicId);
+        }
+        return Optional.ofNullable(entrySummary).filter(found -> exists(found.project));
+    }
+
+    /** The entry as it was when the summary was made, or with later votes. Empty if it was hidden or removed since. */
+    Optional<KnowledgeEntry> read(KnowledgeEntrySummary entrySummary) {
+        Optional<KnowledgeEntrySummary> latest = Optional.of(entrySummary);
+        for (int attempt = 0; attempt < ATTEMPTS_MAX && latest.isPresent(); attempt++) {
+            Optional<KnowledgeEntry> entry = at(latest.get().offset());
+            if (entry.isPresent()) {
+                return entry;
+            }
+            latest = find(entrySummary.project, entrySummary.id)
+                    .filter(now -> now.isPublic == entrySummary.isPublic && now.isDeleted == entrySummary.isDeleted);
+        }
+        return Optional.empty();
+    }
+
+    /** The oldest first. */
+    Stream<KnowledgeEntry> versions(KnowledgeEntrySummary entrySummary) {
+        Stream<Optional<KnowledgeEntry>> former = Arrays.stream(
+                        entrySummary.offsets, 0, entrySummary.offsets.length - 1)
+                .mapToObj(this::at);
+        return Stream.concat(former, Stream.of(read(entrySummary))).flatMap(Optional::stream);
+    }
+
+    private Optional<KnowledgeEntry> at(long offset) {
+        List<KnowledgeEntry> found = new ArrayList<>();
+        ProjectRooms.unless(ErrorCode.EVENT_NOT_FOUND, () -> found.add(entryOf(rooms.get(ROOM, offset))));
+        return found.stream().findFirst();
+    }
+
+    private static KnowledgeEntry entryOf(RoomEvent<byte[]> event) {
+        return SnakeCaseJson.read(event.value(), KnowledgeEntry.class);
+    }
+
+    /**
+     * Runs calls that read and write, without other changes between them.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    <T> T change(String project, Supplier<T> calls) {
+        synchronized (writing) {
+            // Under the lock, so that the removal of a project leaves no entry behind.
+            var _ = store.catalogue().project(project);
+            return calls.get();
+        }
+    }
+
+    /**
+     * Stores entries of one project within a {@link #change}, and returns when they are on disk.
+     *
+     * @throws SynapException LIMIT_REACHED, before it stores any
+     */
+    void put(List<KnowledgeEntry> entries) {
+        if (entries.isEmpty()) {
+            return;
+        }
+        checkCapacityFor(entries);
+        rooms.getOrCreate(ROOM, RoomSettings.unchanged().compactByKey(true));
+        entries.stream()
+                .map(entry -> NewEvent.of(SnakeCaseJson.write(entry))
+                        .key(entry.project() + "/" + entry.id() + "/" + entry.version() % VERSIONS_MAX))
+                .gather(Gatherers.windowFixed(BATCH_EVENTS))
+                .forEach(batch -> durable.publishAll(ROOM, batch));
+    }
+
+    private synchronized void checkCapacityFor(List<KnowledgeEntry> entries) {
+        List<KnowledgeEntrySummary> own = of(entries.getFirst().project());
+        long added = 0;
+        long addedBytes = 0;
+        for (KnowledgeEntry entry : entries) {
+            KnowledgeEntrySummary before = cards.get(entry.project() + "/" + entry.id());
+            added += before == null ? 1 : 0;
+            if (before == null || before.version != entry.version()) {
+                int dropped = before != null && before.sizes.length == VERSIONS_MAX ? before.sizes[0] : 0;
+                addedBytes += SnakeCaseJson.write(entry).length - dropped;
+            }
+        }
+        int entriesMax = store.settings().meaning().knowledgeEntriesMax();
+        int ownMax = Math.ceilDiv(entriesMax, 2);
+        if (added > 0 && (cards.size() + added > entriesMax || own.size() + added > ownMax)) {
+            throw full("a server keeps at most " + entriesMax + " entries (logs.knowledge_entries_max), and " + ownMax
+                    + " of one project");
+        }
+        long bytes = own.stream()
+                .mapToLong(entrySummary -> Arrays.stream(entrySummary.sizes).sum())
+                .sum();
+        if (addedBytes > 0 && bytes + addedBytes > PROJECT_BYTES_MAX) {
+            throw full(
+                    "the entries of a project have at most " + (PROJECT_BYTES_MAX >> 20) + " MiB with their versions");
+        }
+    }
+
+    private static SynapException full(String limit) {
+        return new SynapException(ErrorCode.LIMIT_REACHED, limit + "; delete some with hard=true");
+    }
+
+    /** Removes an entry within a {@link #change}. Its present version goes last, so a former one never takes its place. */
+    void remove(KnowledgeEntrySummary entrySummary) {
+        remove(entrySummary, durable);
+    }
+
+    /** Under the lock, because a reader that finds an entry half removed reads the whole room again. */
+    private synchronized void remove(KnowledgeEntrySummary entrySummary, BlockingRooms<byte[]> last) {
+        for (long offset : entrySummary.offsets) {
+            ProjectRooms.unless(
+                    ErrorCode.EVENT_NOT_FOUND,
+                    () -> (offset == entrySummary.offset() ? last : rooms).remove(ROOM, offset));
+        }
+        drop(cards.remove(entrySummary.project + "/" + entrySummary.id));
+    }
+
+    /** The next durable write of log analysis brings the removal to the disk. */
+    void removeAll(String project) {
+        synchronized (writing) {
+            of(project).forEach(entrySummary -> remove(entrySummary, rooms));
+        }
+    }
+
+    /**
+     * Reads the further events. It reads all again if some were removed by another server, or with an unknown outcome.
+     * If changes overtake each attempt, a summary of a removed entry can stay until the next call; {@link #read} finds
+     * nothing for it.
+     */
+    private void refresh() {
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            List<RoomInfo> found = new ArrayList<>();
+            if (!ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> found.add(rooms.info(ROOM)))) {
+                clear(0);
+                return;
+            }
+            RoomInfo room = found.getFirst();
+            if (room.epoch() == epoch && room.nextOffset() == nextOffset && room.length() == events) {
+                return;
+            }
+            Map<String, KnowledgeEntrySummary> before = Map.of();
+            if (room.epoch() != epoch || room.nextOffset() <= nextOffset) {
+                before = Map.copyOf(cards);
+                clear(room.epoch());
+            }
+            From from = nextOffset == 0 ? From.first() : From.offset(nextOffset);
+            ProjectRooms.events(rooms, ROOM, from).forEach(this::add);
+            nextOffset = Math.max(nextOffset, room.nextOffset());
+            before.forEach((key, entrySummary) -> keepVectors(entrySummary, cards.get(key)));
+        }
+    }
+
+    private void clear(long nextEpoch) {
+        cards.clear();
+        published.clear();
+        epoch = nextEpoch;
+        nextOffset = 0;
+        events = 0;
+    }
+
+    private void add(RoomEvent<byte[]> event) {
+        KnowledgeEntry entry = entryOf(event);
+        String key = entry.project() + "/" + entry.id();
+        KnowledgeEntrySummary before = cards.get(key);
+        long[] offsets = {0};
+        int[] sizes = {0};
+        if (before != null && before.publicId.equals(entry.publicId())) {
+            int end = before.offsets.length + (before.version == entry.version() ? 0 : 1);
+            offsets = Arrays.copyOfRange(before.offsets, Math.max(0, end - VERSIONS_MAX), end);
+            sizes = Arrays.copyOfRange(before.sizes, end - offsets.length, end);
+        }
+        offsets[offsets.length - 1] = event.offset();
+        sizes[sizes.length - 1] = event.value().length;
+        KnowledgeEntrySummary entrySummary = new KnowledgeEntrySummary(entry, offsets, sizes);
+        if (before != null) {
+            keepVectors(before, entrySummary);
+        }
+        drop(cards.put(key, entrySummary));
+        if (entrySummary.isPublic && !entrySummary.isDeleted) {
+            published.put(entrySummary.publicId, entrySummary);
+        }
+        events += offsets.length;
+        nextOffset = event.offset() + 1;
+    }
+
+    private void drop(@Nullable KnowledgeEntrySummary entrySummary) {
+        if (entrySummary != null) {
+            published.remove(entrySummary.publicId);
+            events -= entrySummary.offsets.length;
+        }
+    }
+
+    private static void keepVectors(KnowledgeEntrySummary before, @Nullable KnowledgeEntrySummary after) {
+        if (after != null && after.version == before.version && after.publicId.equals(before.publicId)) {
+            after.words = before.words;
+            after.meaning = before.meaning;
+        }
+    }
+}

@@ -1,0 +1,259 @@
+package io.synap.logs.analysis.patterncommand;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.analysis.classify.CachingPatternClassifier;
+import io.synap.logs.analysis.classify.CachingPatternClassifier.Classified;
+import io.synap.logs.analysis.classify.ErrorCategory;
+import io.synap.logs.analysis.classify.ErrorSeverity;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.mining.pattern.PatternEdit;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectCheckpoint;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.WorkerControlEvent;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Lists, shows and edits patterns. The worker applies each edit, in order with the lines. Thread-safe. */
+public final class PatternCommands {
+    /** For the worker. After it, the answer is 202. */
+    private static final Duration WAIT = Duration.ofSeconds(3);
+
+    private static final int NAME_CHARS_MAX = 200;
+    private static final int VARIABLE_MAX = 60;
+
+    private static final String PATTERNS = LogCommand.PROJECT + "/patterns";
+    private static final String PATTERN = PATTERNS + "/{id}";
+    private static final String ONE = "project:string id:string";
+    private static final String SHOWN = "id:string template:string name:any count:integer first_seen_ms:any"
+            + " last_seen_ms:any severity:string levels:object ignored:boolean merged:boolean split_variable:any"
+            + " split_from:any timeline:array examples:array variables:array parts:array former_ids:array "
+            + CachingPatternClassifier.FIELDS;
+    private static final String EDITED = "applied:boolean " + SHOWN.replace(":", "?:");
+
+    private static final ListQuerySchema<Classified> FIELDS = ListQuerySchema.<Classified>of(
+                    "id", each -> each.summary().id())
+            .text("template", each -> each.summary().template())
+            .text("name", each -> each.summary().name())
+            .integer("count", each -> each.summary().count())
+            .time(
+                    "first_seen_ms",
+                    each -> Objects.requireNonNullElse(each.summary().firstSeenMs(), 0L))
+            .time(
+                    "last_seen_ms",
+                    each -> Objects.requireNonNullElse(each.summary().lastSeenMs(), 0L))
+            .ranked("severity", PatternSummary.LEVELS, each -> each.summary().severity())
+            .flag("ignored", each -> each.summary().ignored())
+            .flag("merged", each -> each.summary().merged())
+            .integer("split_variable", each -> each.summary().splitVariable())
+            .text("split_from", each -> each.summary().splitFrom())
+            .ranked(
+                    "category",
+                    ErrorCategory.TEXTS,
+                    each -> each.brief().category().text())
+            .ranked(
+                    "class_severity",
+                    ErrorSeverity.TEXTS,
+                    each -> each.brief().severity().text())
+            .share("confidence", each -> each.brief().confidence())
+            .searching("template", "name")
+            .orderedBy("count", true);
+
+    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
+                    "logs.list_patterns",
+                    ProjectPermission.READ,
+                    "Lists the patterns of a project, the most frequent first.")
+            .at("GET", PATTERNS)
+            .takes("project:string row_cursors?:boolean"));
+    private static final LogCommand GET = LogCommand.of(
+                    "logs.get_pattern",
+                    ProjectPermission.READ,
+                    "Shows a pattern with its timeline, examples and variables.")
+            .at("GET", PATTERN)
+            .takes(ONE)
+            .answers(SHOWN);
+    private static final LogCommand UPDATE = LogCommand.of(
+                    "logs.update_pattern", ProjectPermission.CONFIGURE, "Names a pattern, or hides it from lists.")
+            .at("PATCH", PATTERN)
+            .takes(ONE + " name?:string ignored?:boolean")
+            .answers(EDITED);
+    private static final LogCommand MERGE = LogCommand.of(
+                    "logs.merge_patterns",
+                    ProjectPermission.CONFIGURE,
+                    "Makes one pattern of several, with the id of the first.")
+            .at("POST", PATTERNS + "/merge")
+            .takes("project:string ids:array")
+            .answers(EDITED);
+    private static final LogCommand SPLIT = LogCommand.of(
+                    "logs.split_pattern",
+                    ProjectPermission.CONFIGURE,
+                    "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
+            .at("POST", PATTERN + "/split")
+            .takes(ONE + " variable?:integer")
+            .answers(EDITED);
+    private static final LogCommand UNDO_SPLIT = LogCommand.of(
+                    "logs.undo_split",
+                    ProjectPermission.CONFIGURE,
+                    "Joins the patterns that a split at a variable has made.")
+            .at("DELETE", PATTERN + "/split")
+            .takes(ONE)
+            .answers(EDITED);
+    private static final LogCommand REMINE = LogCommand.of(
+                    "logs.remine",
+                    ProjectPermission.CONFIGURE,
+                    "Finds and counts the patterns again, from the retained records.")
+            .at("POST", PATTERNS + "/remine")
+            .takes("project:string")
+            .answers("applied:boolean");
+
+    public static final List<LogCommand> COMMANDS = List.of(LIST, GET, UPDATE, MERGE, SPLIT, UNDO_SPLIT, REMINE);
+
+    private final LogProjectStore store;
+    private final CachingPatternClassifier classes;
+
+    public PatternCommands(LogProjectStore store) {
+        this.store = store;
+        this.classes = new CachingPatternClassifier(store);
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(
+                LIST, this::list,
+                GET, request -> ExtensionReply.of(details(rooms(request), id(request))),
+                UPDATE, this::update,
+                MERGE, this::merge,
+                SPLIT, this::split,
+                UNDO_SPLIT, request -> edit(request, PatternEdit.undoSplit(id(request))),
+                REMINE, this::remine);
+    }
+
+    private ProjectRooms rooms(ExtensionRequest request) {
+        return store.rooms(request.project());
+    }
+
+    private static String id(ExtensionRequest request) {
+        return StoredPatternReader.checkId(request.text("id"));
+    }
+
+    private ObjectNode details(ProjectRooms rooms, String id) {
+        return new StoredPatternReader(rooms)
+                .details(id, classes.of(rooms.project()).andThen(each -> each.toJson(true)));
+    }
+
+    /** No level has the name of a classified severity, so the values tell which of the two a filter on severity means. */
+    private static void renameSeverityFilters(ObjectNode arguments) {
+        for (Map.Entry<String, JsonNode> each : List.copyOf(arguments.properties())) {
+            JsonNode value = each.getValue().isArray() ? each.getValue().path(0) : each.getValue();
+            String first = value.asText().split(",", -1)[0].toLowerCase(Locale.ROOT);
+            String name = each.getKey();
+            if (name.matches("severity(__\\w+)?")
+                    && ErrorSeverity.TEXTS.contains(first)
+                    && !arguments.has("class_" + name)) {
+                arguments.set("class_" + name, arguments.remove(name));
+            }
+        }
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        renameSeverityFilters(request.arguments());
+        ProjectRooms rooms = rooms(request);
+        ProjectCheckpoint checkpoint = rooms.checkpoint();
+        boolean asksForIgnored = request.arguments()
+                .propertyStream()
+                .anyMatch(each ->
+                        each.getKey().startsWith("ignored") && !each.getValue().isNull());
+        Stream<Classified> rows = new StoredPatternReader(rooms).sampled().map(classes.of(rooms.project()));
+        ExtensionReply reply = FIELDS.answer(
+                request, rows.filter(each -> asksForIgnored || !each.summary().ignored()), each -> each.toJson(false));
+        ((ExtensionReply.Value) reply)
+                .json()
+                .withObjectProperty("metadata")
+                .put("evicted_patterns", checkpoint.evictedPatterns())
+                .put("remined_until_ms", reminedUntil(rooms, checkpoint));
+        return reply;
+    }
+
+    /** When the next record to be mined again was received; null unless that is going on. Offsets have gaps, so they give no share. */
+    private static @Nullable Long reminedUntil(ProjectRooms rooms, ProjectCheckpoint checkpoint) {
+        if (checkpoint.remineOffset() < 0) {
+            return null;
+        }
+        ReadOptions next =
+                ReadOptions.from(From.offset(checkpoint.remineOffset())).limit(1);
+        return rooms.rooms().read(rooms.records(), next).events().stream()
+                .map(ProjectRooms::receivedMillis)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private ExtensionReply update(ExtensionRequest request) {
+        // A name that is null is removed, as in a JSON merge patch.
+        String name = request.arguments().has("name") ? request.text("name", "").strip() : null;
+        if (name == null && !request.has("ignored")) {
+            throw ExtensionRequest.invalid("name or ignored is missing");
+        }
+        if (name != null && (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl))) {
+            throw ExtensionRequest.invalid(
+                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+        }
+        return edit(
+                request,
+                PatternEdit.update(id(request), name, request.has("ignored") ? request.flag("ignored") : null));
+    }
+
+    private ExtensionReply merge(ExtensionRequest request) {
+        JsonNode ids = request.arguments().path("ids");
+        if (!ids.isArray()
+                || ids.size() < 2
+                || ids.size() > PatternEdit.PARTS_MAX
+                || !ids.valueStream().allMatch(JsonNode::isTextual)) {
+            throw ExtensionRequest.invalid(
+                    "ids must be an array of 2 to " + PatternEdit.PARTS_MAX + " ids of patterns");
+        }
+        return edit(
+                request,
+                PatternEdit.merge(ids.valueStream()
+                        .map(each -> StoredPatternReader.checkId(each.textValue()))
+                        .toList()));
+    }
+
+    private ExtensionReply split(ExtensionRequest request) {
+        int variable = (int) request.integer("variable", 0, 1, VARIABLE_MAX);
+        return edit(
+                request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
+    }
+
+    private ExtensionReply edit(ExtensionRequest request, PatternEdit edit) {
+        ProjectRooms rooms = rooms(request);
+        boolean applied = rooms.control(WorkerControlEvent.EDIT, edit.toJson(), WAIT);
+        // Without a worker, a wrong id is refused here.
+        ObjectNode details = details(rooms, edit.ids().getFirst());
+        return applied ? ExtensionReply.of(details.put("applied", true)) : pending();
+    }
+
+    private static ExtensionReply pending() {
+        return ExtensionReply.of(202, Map.of("applied", false));
+    }
+
+    private ExtensionReply remine(ExtensionRequest request) {
+        ProjectRooms rooms = rooms(request);
+        boolean applied = rooms.control(WorkerControlEvent.REMINE, new byte[0], WAIT)
+                && rooms.awaitCheckpoint(each -> each.remineOffset() < 0, WAIT).remineOffset() < 0;
+        return applied ? ExtensionReply.of(Map.of("applied", true)) : pending();
+    }
+}

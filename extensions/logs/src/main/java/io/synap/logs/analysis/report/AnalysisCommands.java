@@ -1,0 +1,323 @@
+package io.synap.logs.analysis.report;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.analysis.anomaly.FullScanRunner;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.store.AnalysisSettings;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Starts, lists, shows, compares and deletes analyses. Thread-safe. */
+public final class AnalysisCommands {
+    private static final int NAME_CHARS_MAX = 200;
+    /** The first page of a list is found among so many latest analyses, if they are enough. */
+    private static final int LATEST_MAX = 2000;
+
+    private static final Duration WAIT = Duration.ofSeconds(20);
+    /** Each holds one of the threads that also accept lines. */
+    private static final int WAITING_MAX = 4;
+
+    private static final String ANALYSES = LogCommand.PROJECT + "/analyses";
+    private static final String ANALYSIS = ANALYSES + "/{id}";
+    private static final String ONE = "project:string id:string";
+    private static final String SHOWN = "id:string project:string name:string kind:string file:any room:any"
+            + " filters:object status:string progress:integer error:any created_ms:integer started_ms:any"
+            + " ended_ms:any records:any errors:any anomalies:any score:any result?:object";
+
+    private static final LogCommand START = FilteredRecordScan.declare(LogCommand.of(
+                    "logs.start_analysis",
+                    ProjectPermission.WRITE,
+                    "Starts an analysis of a file, a room or all records.")
+            .at("POST", ANALYSES)
+            .takes("project:string file?:string room?:string name?:string refresh?:boolean wait?:boolean")
+            .answers(SHOWN + " cached:boolean")
+            .status(202));
+    private static final LogCommand LIST = AnalysisMetadata.FIELDS.declare(LogCommand.of(
+                    "logs.list_analyses", ProjectPermission.READ, "Lists the analyses of a project, the newest first.")
+            .at("GET", ANALYSES)
+            .takes("project:string deleted?:boolean count?:boolean"));
+    public static final LogCommand GET = LogCommand.of(
+                    "logs.get_analysis",
+                    ProjectPermission.READ,
+                    "Shows an analysis, with its result if it is completed.")
+            .at("GET", ANALYSIS)
+            .takes(ONE)
+            .answers(SHOWN);
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_analysis",
+                    ProjectPermission.CONFIGURE,
+                    "Cancels an analysis, or deletes one that has ended.")
+            .at("DELETE", ANALYSIS)
+            .takes(ONE + " hard?:boolean cancel_only?:boolean")
+            .answers("id:string status:string deleted:boolean removed:boolean");
+    private static final LogCommand COMPARE = LogCommand.of(
+                    "logs.compare_analyses",
+                    ProjectPermission.READ,
+                    "Shows what has changed since an earlier analysis.")
+            .at("GET", ANALYSIS + "/comparison")
+            .takes(ONE + " earlier?:string")
+            .answers("id:string earlier:string records:object appeared:array vanished:array changed:array"
+                    + " classes:object durations:array partial:boolean");
+    private static final LogCommand METRICS = LogCommand.of(
+                    "logs.analysis_metrics",
+                    ProjectPermission.READ,
+                    "Shows the counts, the times and the quality of an analysis.")
+            .at("GET", "/api/v1/analyses/{id}/metrics")
+            .at("GET", "/api/v1/analyses/{id}/performance-metrics")
+            .takes("id:string")
+            .answers("id:string project:string status:string summary:any quality:any performance:object");
+
+    public static final List<LogCommand> COMMANDS = List.of(START, LIST, GET, DELETE, COMPARE, METRICS);
+
+    private final LogProjectStore store;
+    private final CompletionNotifier reports;
+    private final FullScanRunner calculations;
+    private final Semaphore waiting = new Semaphore(WAITING_MAX);
+    private volatile @Nullable AnalysisRunner runner;
+
+    public AnalysisCommands(LogProjectStore store, CompletionNotifier reports, FullScanRunner calculations) {
+        this.calculations = calculations;
+        this.reports = reports;
+        this.store = store;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(
+                START, this::accept,
+                LIST, this::list,
+                GET, request -> ExtensionReply.of(shown(find(id(request)))),
+                DELETE, this::delete,
+                COMPARE, this::compare,
+                METRICS, this::metrics);
+    }
+
+    /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
+    public synchronized void start() {
+        if (runner == null) {
+            runner = new AnalysisRunner(store, reports, calculations);
+        }
+    }
+
+    public synchronized void stop() {
+        if (runner != null) {
+            runner.close();
+            runner = null;
+        }
+    }
+
+    /**
+     * How an analysis has ended; empty if it has not. It waits for the server.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND
+     */
+    public Optional<AnalysisStatusEvent> endOf(AnalysisId id) {
+        AnalysisMetadata analysis = find(id);
+        return analysis.hasEnded() ? Optional.of(AnalysisStatusEvent.end(id, Optional.of(analysis))) : Optional.empty();
+    }
+
+    private AnalysisRunner runner() {
+        AnalysisRunner present = runner;
+        if (present == null) {
+            throw new SynapException(ErrorCode.OVERLOADED, "this server does not run analyses at present; retry");
+        }
+        return present;
+    }
+
+    private AnalysisStore ledger(String project) {
+        return new AnalysisStore(store, store.rooms(project).project());
+    }
+
+    private static AnalysisId id(ExtensionRequest request) {
+        return AnalysisId.parse(request.text("id"), request.project());
+    }
+
+    private AnalysisMetadata find(AnalysisId id) {
+        return ledger(id.project()).get(id);
+    }
+
+    private ObjectNode row(AnalysisMetadata analysis) {
+        AnalysisRunner present = runner;
+        return analysis.json(present == null ? 0 : present.percent(analysis.id()));
+    }
+
+    private ObjectNode shown(AnalysisMetadata analysis) {
+        AnalysisMetadata.Outcome outcome = analysis.state().outcome();
+        return outcome == null
+                ? row(analysis)
+                : row(analysis)
+                        .set("result", new AnalysisStore(store, analysis.project()).report(outcome, ObjectNode.class));
+    }
+
+    private ExtensionReply accept(ExtensionRequest request) {
+        // The answer can be a result.
+        request.caller().require(ProjectPermission.READ, request.project());
+        ProjectRooms rooms = store.rooms(request.project());
+        String name = request.text("name", "").strip();
+        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid(
+                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+        }
+        boolean waits = request.flag("wait");
+        AnalysisScope scope = AnalysisScope.of(request, store);
+        RoomInfo backlog = rooms.backlog();
+        // A project without lines has no checkpoint that reaches the end of its input.
+        long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
+        String fingerprint = scope.fingerprint(store, rooms, inputEnd);
+        AnalysisStore analysisStore = new AnalysisStore(store, rooms.project());
+        Optional<AnalysisMetadata> same =
+                request.flag("refresh") ? Optional.empty() : analysisStore.withFingerprint(fingerprint);
+        if (same.isPresent()) {
+            AnalysisStatusEvent.end(AnalysisId.parse(same.get().id()), same)
+                    .report(reports, request.caller().recipient());
+            store.counters().analysisEnded("cached");
+            return ExtensionReply.of(200, shown(same.get()).put("cached", true));
+        }
+        AnalysisMetadata analysis = new AnalysisMetadata(
+                analysisStore.newId().text(),
+                name,
+                scope,
+                inputEnd,
+                store.clock().millis(),
+                AnalysisMetadata.State.NEW,
+                0);
+        ActiveAnalysis job = runner().accept(analysis, request.caller().recipient());
+        if (waits && waiting.tryAcquire()) {
+            try {
+                job.await(WAIT);
+            } finally {
+                waiting.release();
+            }
+            analysis = analysisStore.find(job.id()).orElse(analysis);
+        }
+        return ExtensionReply.of(analysis.hasEnded() ? 200 : 0, shown(analysis).put("cached", false));
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisStore.Use use = analysisStore.use();
+        boolean isFirstPage = Stream.of("cursor", "order_by", "order").noneMatch(request::has);
+        JsonNode page = null;
+        if (isFirstPage && !request.flag("count") && use.count() > LATEST_MAX) {
+            page = latestPage(request, analysisStore);
+        }
+        page = page == null ? page(request, analysisStore.from(0)) : page;
+        AnalysisSettings limits = store.settings().analyses();
+        page.withObjectProperty("metadata")
+                .putObject("kept")
+                .put("count", use.count())
+                .put("count_max", limits.countMax())
+                .put("bytes", use.bytes())
+                .put("bytes_max", limits.bytesMax());
+        return ExtensionReply.of(page);
+    }
+
+    /** Null unless the latest events fill the page with analyses that were accepted after all earlier events. */
+    private @Nullable JsonNode latestPage(ExtensionRequest request, AnalysisStore analysisStore) {
+        long from = Math.max(0, analysisStore.end() - LATEST_MAX);
+        JsonNode page = page(request, analysisStore.from(from));
+        if (!page.path("metadata").hasNonNull("cursor")
+                || page.path("data")
+                        .valueStream()
+                        .anyMatch(
+                                row -> AnalysisId.parse(row.path("id").asText()).offset() < from)) {
+            return null;
+        }
+        page.withObjectProperty("metadata").putNull("total");
+        return page;
+    }
+
+    private JsonNode page(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
+        boolean deleted = request.flag("deleted");
+        Stream<AnalysisMetadata> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
+        return ((ExtensionReply.Value) AnalysisMetadata.FIELDS.answer(request, rows, this::row)).json();
+    }
+
+    private ExtensionReply delete(ExtensionRequest request) {
+        boolean hard = request.flag("hard");
+        boolean cancelsOnly = request.flag("cancel_only");
+        if (hard && cancelsOnly) {
+            throw ExtensionRequest.invalid("hard and cancel_only exclude each other");
+        }
+        AnalysisId id = id(request);
+        AnalysisStore analysisStore = ledger(id.project());
+        AnalysisRunner present = runner();
+        long now = store.clock().millis();
+        AnalysisMetadata after = analysisStore
+                .change(id, before -> {
+                    if (before.deletedMs() != 0 && !hard) {
+                        throw AnalysisId.notFound(id.text());
+                    }
+                    return before.hasEnded() && !cancelsOnly
+                            ? before.deleted(now)
+                            : before.ended(AnalysisMetadata.CANCELLED, "it was cancelled", null, now);
+                })
+                .orElseThrow(() -> AnalysisId.notFound(id.text()));
+        present.ended(id, Optional.of(after));
+        if (hard) {
+            analysisStore.remove(id);
+        }
+        return ExtensionReply.of(SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", id.text())
+                .put("status", after.status())
+                .put("deleted", hard || after.deletedMs() != 0)
+                .put("removed", hard));
+    }
+
+    private ExtensionReply compare(ExtensionRequest request) {
+        AnalysisMetadata later = find(id(request));
+        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
+        AnalysisMetadata earlier = request.has("earlier")
+                ? find(AnalysisId.parse(request.text("earlier"), request.project()))
+                : analysisStore
+                        .before(later)
+                        .orElseThrow(() -> new SynapException(
+                                ErrorCode.ANALYSIS_NOT_FOUND, "no earlier analysis of this kind is completed"));
+        UnaryOperator<String> presentId = new StoredPatternReader(store.rooms(request.project())).presentIds();
+        return ExtensionReply.of(AnalysisComparison.of(
+                later.id(), after, earlier.id(), analysisStore.inventory(earlier.outcome()), presentId));
+    }
+
+    private ExtensionReply metrics(ExtensionRequest request) {
+        AnalysisId id = AnalysisId.parse(request.text("id"));
+        request.caller().require(ProjectPermission.READ, id.project());
+        AnalysisMetadata analysis = find(id);
+        ObjectNode shown = shown(analysis);
+        JsonNode report = shown.path("result");
+        ObjectNode json = shown.retain("id", "project", "status");
+        json.set("summary", report.get("summary"));
+        json.set("quality", report.get("quality"));
+        AnalysisMetadata.State state = analysis.state();
+        long end = analysis.hasEnded() ? state.endedMs() : store.clock().millis();
+        long start = state.startedMs() == 0 ? end : state.startedMs();
+        AnalysisMetadata.Outcome outcome = state.outcome();
+        json.putObject("performance")
+                .put("queued_ms", Math.max(0, start - analysis.createdMs()))
+                .put("running_ms", Math.max(0, end - start))
+                .put("attempts", state.attempts())
+                .put("records_per_second", outcome == null ? null : outcome.records() * 1000 / Math.max(1, end - start))
+                .put("stored_bytes", outcome == null ? null : outcome.bytes());
+        return ExtensionReply.of(json);
+    }
+}

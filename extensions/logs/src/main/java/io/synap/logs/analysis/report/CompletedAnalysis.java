@@ -1,0 +1,76 @@
+package io.synap.logs.analysis.report;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.Optional;
+
+/**
+ * A stored analysis with its result. The methods that read wait for the server, and check no permission. Immutable.
+ *
+ * @param kind {@code file}, {@code room} or {@code range}
+ * @param file the id of the file that it has read; empty for other kinds
+ * @param room the room that it has read; empty for other kinds
+ * @param filters on the records, without {@code file}. Do not change them
+ */
+public record CompletedAnalysis(
+        String id,
+        String project,
+        String name,
+        String kind,
+        String file,
+        String room,
+        ObjectNode filters,
+        long createdMs,
+        long endedMs,
+        AnalysisReport report) {
+    /**
+     * @param id or {@code latest}
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if it is not completed
+     */
+    public static CompletedAnalysis read(LogProjectStore store, String project, String id) {
+        if (id.equals("latest")) {
+            return latest(store, project)
+                    .orElseThrow(() -> new SynapException(
+                            ErrorCode.ANALYSIS_NOT_FOUND, "the project has no completed analysis; start one"));
+        }
+        AnalysisStore analysisStore = ledger(store, project);
+        return of(analysisStore, analysisStore.get(AnalysisId.parse(id, project)));
+    }
+
+    /**
+     * The one that was completed last.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    public static Optional<CompletedAnalysis> latest(LogProjectStore store, String project) {
+        AnalysisStore analysisStore = ledger(store, project);
+        return analysisStore.completed().findFirst().map(found -> of(analysisStore, found));
+    }
+
+    /** Reads its 2,000 most frequent patterns. */
+    public AnalysisComparisonInput inventory(LogProjectStore store) {
+        AnalysisStore analysisStore = ledger(store, project);
+        return analysisStore.inventory(analysisStore.get(AnalysisId.parse(id)).outcome());
+    }
+
+    private static AnalysisStore ledger(LogProjectStore store, String project) {
+        return new AnalysisStore(store, store.rooms(project).project());
+    }
+
+    private static CompletedAnalysis of(AnalysisStore analysisStore, AnalysisMetadata analysis) {
+        AnalysisScope scope = analysis.scope();
+        return new CompletedAnalysis(
+                analysis.id(),
+                analysis.project(),
+                analysis.name(),
+                scope.kind(),
+                scope.file(),
+                scope.room(),
+                scope.filters(),
+                analysis.createdMs(),
+                analysis.state().endedMs(),
+                analysisStore.report(analysis.outcome(), AnalysisReport.class));
+    }
+}

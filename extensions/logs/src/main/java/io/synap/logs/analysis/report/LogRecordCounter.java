@@ -1,0 +1,124 @@
+package io.synap.logs.analysis.report;
+
+import io.synap.logs.analysis.duration.TimeStepSums;
+import io.synap.logs.parse.CharScanner;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.mining.pattern.PatternLookup;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Counts records: all of them, and by level, by pattern and by time. Its memory is bounded. Confined to one thread. */
+final class LogRecordCounter {
+    /** Each takes at most about 2 KB. */
+    static final int PATTERNS_MAX = 10_000;
+
+    static final int TEXT_CHARS_MAX = 500;
+
+    /** As much as the rules for classes read. */
+    private static final int EXAMPLE_CHARS_MAX = 1000;
+
+    /** The records of one pattern. */
+    static final class Counted {
+        final String id;
+        String template = "";
+        /** The first record with the most severe level. */
+        String example = "";
+
+        LogEntryLevel level = LogEntryLevel.UNKNOWN;
+        long count;
+        long firstMillis = Long.MAX_VALUE;
+        long lastMillis = Long.MIN_VALUE;
+
+        private Counted(String id) {
+            this.id = id;
+        }
+
+        private void add(Found record) {
+            if (count++ == 0 || record.entry().level().compareTo(level) > 0) {
+                level = record.entry().level();
+                template = CharScanner.cut(record.stored().template(), TEXT_CHARS_MAX);
+                example = CharScanner.cut(record.entry().body(), EXAMPLE_CHARS_MAX);
+            }
+            firstMillis = Math.min(firstMillis, record.timeMillis());
+            lastMillis = Math.max(lastMillis, record.timeMillis());
+        }
+    }
+
+    /** All records as if they had one pattern. */
+    final Counted all = new Counted("");
+
+    long lines;
+    long errors;
+    /** Records whose patterns were not counted, because there were too many. */
+    long uncounted;
+
+    private final Map<String, Counted> patterns = new HashMap<>();
+    private final Map<LogEntryLevel, Long> levels = new EnumMap<>(LogEntryLevel.class);
+    private final TimeStepSums steps = new TimeStepSums();
+    private long parsed;
+    private long mined;
+
+    void add(Found record) {
+        ParsedLogEntry entry = record.entry();
+        lines += entry.lines();
+        if (entry.continuation()) {
+            return;
+        }
+        int error = entry.level().compareTo(LogEntryLevel.ERROR) >= 0 ? 1 : 0;
+        all.add(record);
+        errors += error;
+        levels.merge(entry.level(), 1L, Long::sum);
+        steps.add(record.timeMillis(), error);
+        parsed += entry.format().equals(ParsedLogEntry.UNPARSED) ? 0 : 1;
+        if (record.patternId().isEmpty()) {
+            return;
+        }
+        mined++;
+        if (counts(record.patternId())) {
+            patterns.computeIfAbsent(record.patternId(), Counted::new).add(record);
+        } else {
+            uncounted++;
+        }
+    }
+
+    boolean counts(String patternId) {
+        return patterns.size() < PATTERNS_MAX || patterns.containsKey(patternId);
+    }
+
+    /** The most frequent first, with their present templates. */
+    List<Counted> patterns(PatternLookup known) {
+        patterns.forEach((id, each) -> known.find(id)
+                .ifPresent(present -> each.template = CharScanner.cut(present.template(), TEXT_CHARS_MAX)));
+        return patterns.values().stream()
+                .sorted(Comparator.comparingLong((Counted each) -> -each.count).thenComparing(each -> each.id))
+                .toList();
+    }
+
+    Map<String, Long> levels() {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        levels.forEach((level, count) -> counts.put(level.text(), count));
+        return counts;
+    }
+
+    /** Null without records. */
+    @Nullable
+    Double accuracy() {
+        return all.count == 0 ? null : (parsed + mined) / (2.0 * all.count);
+    }
+
+    List<AnalysisReport.Step> timeline() {
+        List<AnalysisReport.Step> timeline = new ArrayList<>();
+        steps.byStart()
+                .forEach((start, step) -> timeline.add(
+                        new AnalysisReport.Step(start, steps.widthMillis(), step.count(), (long) step.sum())));
+        return timeline;
+    }
+}

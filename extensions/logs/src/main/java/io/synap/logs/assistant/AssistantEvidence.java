@@ -1,0 +1,71 @@
+package io.synap.logs.assistant;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.analysis.anomaly.AnomalyFinding;
+import io.synap.logs.assistant.context.AnalysisPromptContext;
+import io.synap.logs.analysis.correlation.Correlation;
+import io.synap.logs.analysis.duration.BottleneckDetector;
+import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
+import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.extension.text.SnakeCaseJson;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What is known about the subject of a query. Nothing in it is redacted yet. Immutable.
+ *
+ * @param focus the patterns that it is about, the most important first
+ */
+record AssistantEvidence(
+        AnalysisPromptContext context,
+        List<Item> focus,
+        List<AnomalyFinding> anomalies,
+        List<Correlation> correlations,
+        List<BottleneckDetector.Bottleneck> bottlenecks,
+        Choice choice) {
+
+    /** How the focus was chosen, with the sentence that tells the reader. */
+    enum Choice {
+        ASKED(""),
+        FITTING(" This comes closest to the question, by its words and their meaning:"),
+        LOOSE(" The closest patterns have only a part of the question, and can be about something else:"),
+        MOST_FREQUENT(" The most frequent problems come first:"),
+        EARLIEST(" The problems that began first:"),
+        NOTHING_FITS(" Nothing there fits the question; an overview follows.");
+
+        final String sentence;
+
+        Choice(String sentence) {
+            this.sentence = sentence;
+        }
+    }
+
+    /** @param pattern has no id if it is a pasted entry, and no times if it is a rare one of an analysis */
+    record Item(AnalysisReport.TopPattern pattern, List<KnowledgeSuggester.Suggestion> knowledge) {}
+
+    List<KnowledgeSuggester.Suggestion> knowledge() {
+        Set<String> ids = new HashSet<>();
+        return focus.stream()
+                .flatMap(each -> each.knowledge().stream())
+                .filter(each -> ids.add(each.id()))
+                .toList();
+    }
+
+    /** What an answer rests on, as its fields. */
+    ObjectNode sources() {
+        ObjectNode json = SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("analysis", context.analysis().map(CompletedAnalysis::id).orElse(null));
+        ArrayNode patterns = json.putArray("pattern_ids");
+        focus.stream()
+                .map(each -> each.pattern().patternId())
+                .filter(id -> !id.isEmpty())
+                .forEach(patterns::add);
+        ArrayNode entries = json.putArray("knowledge_ids");
+        knowledge().forEach(each -> entries.add(each.id()));
+        return json;
+    }
+}

@@ -1,0 +1,87 @@
+package io.synap.logs.assistant;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.redaction.InvisibleCharacterFilter;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * An explain or chat request. A text that is not given is empty. Immutable.
+ *
+ * @param text a pasted entry
+ * @param messages of a chat; the last one is the question
+ * @param budget of the prompt, in tokens
+ */
+record AssistantQuery(
+        String project, String analysis, String patternId, String text, List<AiGateway.Message> messages, int budget) {
+
+    private static final int BUDGET = 4000;
+    private static final int BUDGET_MAX = 32_000;
+    private static final int TEXT_CHARS_MAX = 16_000;
+    private static final int MESSAGES_MAX = 100;
+    private static final int CHAT_CHARS_MAX = 200_000;
+
+    static AssistantQuery toExplain(ExtensionRequest request) {
+        if (request.has("pattern_id") && request.has("text")) {
+            throw ExtensionRequest.invalid("give either pattern_id or text");
+        }
+        return of(request, request.has("text") ? checked("text", request.text("text")) : "", List.of());
+    }
+
+    static AssistantQuery toChat(ExtensionRequest request) {
+        JsonNode given = request.arguments().path("messages");
+        List<AiGateway.Message> messages = new ArrayList<>();
+        if (request.has("messages") && (!given.isArray() || given.size() > MESSAGES_MAX)) {
+            throw ExtensionRequest.invalid(
+                    "messages must be an array of at most " + MESSAGES_MAX + "; leave out the oldest");
+        }
+        for (JsonNode each : given) {
+            String role = each.path("role").asText();
+            if (!List.of("user", "assistant").contains(role)
+                    || !each.path("content").isTextual()) {
+                throw ExtensionRequest.invalid(
+                        "a message has a role, which is user or assistant, and a string as its content");
+            }
+            messages.add(new AiGateway.Message(
+                    role.equals("user"), each.path("content").textValue()));
+        }
+        if (messages.stream().mapToLong(each -> each.text().length()).sum() > CHAT_CHARS_MAX) {
+            throw ExtensionRequest.invalid(
+                    "messages have at most " + CHAT_CHARS_MAX + " characters; leave out the oldest");
+        }
+        if (request.has("message")) {
+            messages.add(AiGateway.Message.user(request.text("message")));
+        }
+        if (messages.isEmpty() || !messages.getLast().fromUser()) {
+            throw ExtensionRequest.invalid(
+                    "the question is missing; send it as message, or as the last of messages with the role user");
+        }
+        var _ = checked("the question", messages.getLast().text());
+        return of(request, "", List.copyOf(messages));
+    }
+
+    private static AssistantQuery of(ExtensionRequest request, String text, List<AiGateway.Message> messages) {
+        return new AssistantQuery(
+                request.project(), request.text("analysis", ""), request.text("pattern_id", ""), text, messages, (int)
+                        request.integer("budget", BUDGET, 0, BUDGET_MAX));
+    }
+
+    private static String checked(String what, String text) {
+        if (text.length() > TEXT_CHARS_MAX || InvisibleCharacterFilter.of(text).isBlank()) {
+            throw ExtensionRequest.invalid(what + " must have 1 to " + TEXT_CHARS_MAX + " characters");
+        }
+        return text;
+    }
+
+    /** Whether it is about one pattern or entry, and not about a whole analysis. */
+    boolean isNarrow() {
+        return !patternId.isEmpty() || !text.isEmpty();
+    }
+
+    /** Empty unless it is a chat. */
+    String question() {
+        return messages.isEmpty() ? "" : messages.getLast().text();
+    }
+}

@@ -1,0 +1,50 @@
+package io.synap.logs.assistant;
+
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.extension.text.ClasspathResources;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the built-in rules say about one kind of cause. Immutable.
+ *
+ * @param rules the ids of rules of the classifier, and categories
+ * @param when a regular expression that the pattern or its example must contain; null for all
+ */
+record BuiltInAdvice(List<String> rules, @Nullable String when, String cause, List<String> checks) {
+
+    static final List<BuiltInAdvice> ALL = read();
+
+    private static List<BuiltInAdvice> read() {
+        try {
+            return List.of(new YAMLMapper()
+                    .readValue(ClasspathResources.text(BuiltInAdvice.class, "advice.yaml"), BuiltInAdvice[].class));
+        } catch (IOException damaged) {
+            throw new UncheckedIOException(damaged);
+        }
+    }
+
+    /** That of the strongest rule for its category, or else that of the category. */
+    static BuiltInAdvice of(AnalysisReport.TopPattern pattern) {
+        return pattern.evidence().stream()
+                .filter(each -> each.category() == pattern.category())
+                .flatMap(each -> find(each.rule(), pattern.template() + "\n" + pattern.example()))
+                .findFirst()
+                .or(() -> find(pattern.category().text(), "").findFirst())
+                .orElseThrow();
+    }
+
+    private static Stream<BuiltInAdvice> find(String rule, String words) {
+        return ALL.stream()
+                .filter(each -> each.rules.contains(rule)
+                        && (each.when == null
+                                || Pattern.compile("(?i)" + each.when)
+                                        .matcher(words)
+                                        .find()));
+    }
+}

@@ -1,0 +1,77 @@
+package io.synap.logs.assistant;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.ErrorCode;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Keeps the latest prompts while the rooms of their evidence are unchanged, so that a cached answer is found fast. Thread-safe. */
+final class PromptCache {
+    /** @param sources see {@link AssistantEvidence#sources}. Nobody changes them */
+    record Prepared(AssistantPrompt prompt, ObjectNode sources) {}
+
+    /** @param state the version of the patterns; {@code versions} are those of the other rooms */
+    private record CacheEntry(Prepared prepared, List<String> versions, String state) {}
+
+    private static final int CHARS_MAX = 2 << 20;
+
+    /** For what changes no room, such as the deletion of the project of a public entry. */
+    private static final Duration AGE_MAX = Duration.ofMinutes(1);
+
+    private final LogProjectStore store;
+    private final Cache<AssistantQuery, CacheEntry> all = Caffeine.newBuilder()
+            .executor(Runnable::run)
+            .expireAfterWrite(AGE_MAX)
+            .maximumWeight(CHARS_MAX)
+            .weigher((AssistantQuery query, CacheEntry kept) -> query.toString().length()
+                    + kept.prepared().prompt().message().length())
+            .build();
+
+    PromptCache(LogProjectStore store) {
+        this.store = store;
+    }
+
+    boolean has(AssistantQuery query) {
+        return all.getIfPresent(query) != null;
+    }
+
+    Prepared get(AssistantQuery query, Supplier<Prepared> maker) {
+        ProjectRooms rooms = store.rooms(query.project());
+        List<String> versions = Stream.of(rooms.analyses(), rooms.classes(), ProjectRooms.KNOWLEDGE)
+                .map(name -> version(rooms, name))
+                .toList();
+        String state = version(rooms, rooms.state());
+        CacheEntry kept = all.getIfPresent(query);
+        if (kept == null
+                || !kept.versions().equals(versions)
+                || (isLive(query, kept.prepared()) && !kept.state().equals(state))) {
+            // A prompt is made outside of the cache, whose lock would hold up others.
+            kept = new CacheEntry(maker.get(), versions, state);
+            all.put(query, kept);
+        }
+        return kept.prepared();
+    }
+
+    /** Whether further records change the prompt. They do not change an analysis. */
+    private static boolean isLive(AssistantQuery query, Prepared prepared) {
+        return !prepared.sources().hasNonNull("analysis")
+                || (query.analysis().isEmpty() && !query.patternId().isEmpty());
+    }
+
+    /** Empty if the room does not exist. */
+    private static String version(ProjectRooms rooms, String name) {
+        StringBuilder version = new StringBuilder();
+        var _ = ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> {
+            RoomInfo room = rooms.rooms().info(name);
+            version.append(room.epoch() + " " + room.nextOffset() + " " + room.length());
+        });
+        return version.toString();
+    }
+}

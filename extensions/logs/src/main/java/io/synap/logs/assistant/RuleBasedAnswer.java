@@ -1,0 +1,228 @@
+package io.synap.logs.assistant;
+
+import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
+import io.synap.logs.analysis.classify.ErrorCategory;
+import io.synap.logs.analysis.correlation.Correlation;
+import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.logs.analysis.report.AnalysisReport.TopPattern;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.extension.tokenbudget.LlmTokenEstimator;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The answer of the rules and the knowledge base, as redacted text. Confined to one thread. */
+final class RuleBasedAnswer {
+
+    private static final int LINE_TOKENS_MAX = 160;
+    private static final int ENTRY_TOKENS_MAX = 400;
+    private static final Pattern COUNTING =
+            Pattern.compile("(?i)\\b(?:how many|who|which (?:ip|address|user|host)\\w*)\\b");
+
+    private final AssistantEvidence evidence;
+    private final TextRedactor redaction;
+    private final StringBuilder text = new StringBuilder();
+    /** What was said about an earlier pattern, with its number. */
+    private final Map<Object, Integer> said = new HashMap<>();
+
+    private RuleBasedAnswer(AssistantEvidence evidence, TextRedactor redaction) {
+        this.evidence = evidence;
+        this.redaction = redaction;
+    }
+
+    static String of(AssistantQuery query, AssistantEvidence evidence, TextRedactor redaction) {
+        RuleBasedAnswer briefing = new RuleBasedAnswer(evidence, redaction);
+        if (!query.isNarrow()) {
+            briefing.summary();
+        }
+        for (int i = 0; i < evidence.focus().size(); i++) {
+            briefing.explain(evidence.focus().get(i), query.isNarrow() ? 0 : i + 1);
+        }
+        briefing.findings();
+        if (COUNTING.matcher(query.question()).find() && !evidence.focus().isEmpty()) {
+            briefing.text.append("\nThese counts are of whole patterns. To count or list values, such as users or"
+                    + " addresses, search the records.");
+        }
+        return briefing.text.toString().strip();
+    }
+
+    private void summary() {
+        text.append(evidence.context()
+                .analysis()
+                .map(RuleBasedAnswer::summary)
+                .orElse("The project has no completed analysis, so this is about its patterns alone."));
+        text.append(evidence.choice().sentence).append('\n');
+        if (!evidence.focus().isEmpty()
+                && evidence.focus().stream().allMatch(each -> each.pattern().category() == ErrorCategory.NONE)) {
+            text.append("None of the following patterns reports a problem; others can.\n");
+        }
+    }
+
+    private static String summary(CompletedAnalysis analysis) {
+        AnalysisReport.Summary all = analysis.report().summary();
+        long problems =
+                all.classes().values().stream().mapToLong(count -> count).sum();
+        return "The analysis " + analysis.id() + " has " + records(all.records())
+                + (all.firstMs() == null || all.lastMs() == null ? "" : during(all.firstMs(), all.lastMs())) + ". "
+                + (problems == 0
+                        ? "None reports a problem."
+                        : "Of those, " + problems + " report problems ("
+                                + all.classes().entrySet().stream()
+                                        .map(each -> each.getKey() + " " + each.getValue())
+                                        .collect(Collectors.joining(", "))
+                                + ").")
+                + (all.partial() == null ? "" : " It is partial: " + all.partial() + ".");
+    }
+
+    /** @param number in a list; 0 if it is alone */
+    private void explain(AssistantEvidence.Item item, int number) {
+        TopPattern pattern = item.pattern();
+        String example = redaction.apply(pattern.example());
+        String template = redaction.apply(pattern.template());
+        boolean isProblem = pattern.category() != ErrorCategory.NONE;
+        text.append('\n').append(number == 0 ? "" : number + ". ").append(cut(template.isEmpty() ? example : template));
+        text.append("\nWhat happened: ")
+                .append(
+                        pattern.patternId().isEmpty()
+                                ? "An entry"
+                                : records(pattern.count()) + " of the pattern " + pattern.patternId())
+                .append(
+                        pattern.level().equals(LogEntryLevel.UNKNOWN.text())
+                                ? ""
+                                : " with the level " + pattern.level())
+                .append(pattern.lastMs() == 0 ? "" : during(pattern.firstMs(), pattern.lastMs()))
+                .append(
+                        isProblem
+                                ? ". Severity " + pattern.severity().text() + ", category "
+                                        + pattern.category().text()
+                                : "")
+                .append(".\n");
+        if (!template.isEmpty() && !example.isEmpty() && !cut(example).equals(cut(template))) {
+            detail("Example: " + cut(example));
+        }
+        example.lines()
+                .skip(1)
+                .filter(line -> line.startsWith("Caused by:"))
+                .reduce((_, last) -> last)
+                .ifPresent(line -> detail(cut(line)));
+        BuiltInAdvice advice = BuiltInAdvice.of(pattern);
+        if (isProblem || number == 0) {
+            advise(advice, number, basis(pattern, template + example));
+        }
+        item.knowledge().forEach(entry -> quote(entry, number));
+    }
+
+    private void advise(BuiltInAdvice advice, int number, String basis) {
+        Integer earlier = said.putIfAbsent(advice, number);
+        if (earlier != null) {
+            text.append("Likely cause and what to check: as for ")
+                    .append(earlier)
+                    .append(".\n");
+            return;
+        }
+        text.append("Likely cause: ").append(advice.cause()).append(basis).append("\nWhat to check:\n");
+        advice.checks().forEach(each -> detail("- " + each));
+    }
+
+    /** The words that have decided the category. Those that the redaction has removed are not named. */
+    private static String basis(TopPattern pattern, String shown) {
+        if (pattern.category() == ErrorCategory.NONE) {
+            return "";
+        }
+        return pattern.evidence().stream()
+                .filter(each -> each.category() == pattern.category())
+                .findFirst()
+                .map(each -> each.rule().contains(":")
+                        ? " The category comes from a user's correction."
+                        : " (Rule " + each.rule()
+                                + (each.matched().isEmpty() || !shown.contains(each.matched())
+                                        ? ""
+                                        : ", for \"" + cut(each.matched()) + '"')
+                                + "; confidence " + AnomalyTextFormat.number(pattern.confidence()) + ".)")
+                .orElse(" (This is a guess: no rule fits.)");
+    }
+
+    private void quote(KnowledgeSuggester.Suggestion entry, int number) {
+        text.append(entry.own() ? "Knowledge base: " : "Public entry of another project: ")
+                .append(line(entry.title()))
+                .append(" (" + entry.id() + ", score " + AnomalyTextFormat.number(entry.score()) + ")\n");
+        if (said.putIfAbsent(entry.id(), number) == null) {
+            paragraph("Cause: ", entry.cause());
+            paragraph("Solution: ", entry.solution());
+            paragraph("Links: ", String.join(" ", entry.links()));
+        }
+    }
+
+    private void paragraph(String label, String content) {
+        if (!content.isBlank()) {
+            detail(label
+                    + LlmTokenEstimator.cut(redaction.apply(content), ENTRY_TOKENS_MAX)
+                            .strip()
+                            .replace("\n", "\n    "));
+        }
+    }
+
+    private void findings() {
+        list(
+                "Unusual",
+                evidence.anomalies(),
+                each -> time(each.fromMs()) + ", "
+                        + line(Objects.requireNonNullElse(
+                                each.template(), Objects.requireNonNullElse(each.source(), "all records")))
+                        + ": " + line(each.explanation()));
+        list(
+                "Occurring together (this does not prove a cause)",
+                evidence.correlations(),
+                each -> party(each.first()) + " and " + party(each.second()) + ": " + line(each.explanation()));
+        list(
+                "Taking the most time",
+                evidence.bottlenecks(),
+                each -> line(each.template()) + ": median "
+                        + AnomalyTextFormat.duration(each.p50Ms()) + ", p95 " + AnomalyTextFormat.duration(each.p95Ms())
+                        + " in "
+                        + records(each.count())
+                        + "; trend " + each.trend().direction() + ".");
+    }
+
+    private <T> void list(String heading, List<T> items, Function<T, String> sentence) {
+        text.append(items.isEmpty() ? "" : "\n" + heading + ":\n");
+        items.forEach(each -> detail("- " + sentence.apply(each)));
+    }
+
+    private String party(Correlation.Party party) {
+        return '"' + line(Objects.requireNonNullElse(party.template(), party.project())) + '"';
+    }
+
+    private void detail(String line) {
+        text.append("  ").append(line).append('\n');
+    }
+
+    private String line(String original) {
+        return cut(redaction.apply(original));
+    }
+
+    /** One line, so that a record cannot add a heading of its own. */
+    private static String cut(String redacted) {
+        return LlmTokenEstimator.cut(redacted.lines().findFirst().orElse(""), LINE_TOKENS_MAX);
+    }
+
+    private static String records(long count) {
+        return count + (count == 1 ? " record" : " records");
+    }
+
+    private static String during(long from, long to) {
+        return time(from).equals(time(to)) ? " at " + time(from) : " from " + time(from) + " to " + time(to);
+    }
+
+    private static String time(long millis) {
+        return Instant.ofEpochSecond(Math.floorDiv(millis, 1000)).toString();
+    }
+}

@@ -1,0 +1,302 @@
+package io.synap.logs.assistant.ai;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.langchain4j.data.message.AiMessage;
+import dev.langchain4j.data.message.ChatMessage;
+import dev.langchain4j.data.message.SystemMessage;
+import dev.langchain4j.data.message.UserMessage;
+import dev.langchain4j.http.client.HttpClient;
+import dev.langchain4j.http.client.HttpClientBuilder;
+import dev.langchain4j.http.client.HttpRequest;
+import dev.langchain4j.http.client.SuccessfulHttpResponse;
+import dev.langchain4j.http.client.sse.ServerSentEvent;
+import dev.langchain4j.http.client.sse.ServerSentEventListener;
+import dev.langchain4j.http.client.sse.ServerSentEventParser;
+import dev.langchain4j.model.anthropic.AnthropicStreamingChatModel;
+import dev.langchain4j.model.chat.StreamingChatModel;
+import dev.langchain4j.model.chat.response.ChatResponse;
+import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
+import dev.langchain4j.model.googleai.GoogleAiGeminiStreamingChatModel;
+import dev.langchain4j.model.openai.OpenAiStreamingChatModel;
+import dev.langchain4j.model.output.FinishReason;
+import dev.langchain4j.model.output.TokenUsage;
+import io.synap.logs.store.AiCounters;
+import io.synap.extension.settings.AiSettings;
+import io.synap.extension.text.SnakeCaseJson;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of a model. LangChain4j writes the request and decodes the events, and an {@link AiHttpExchange} carries them. No exception
+ * is thrown into the library, which would log it and go on. Confined to the calling thread.
+ */
+final class ChatModelCall implements StreamingChatResponseHandler {
+    /** The last event in OpenAI's protocol. */
+    static final String DONE = "[DONE]";
+
+    /** Four times what the most tokens usually are. */
+    static final int TEXT_CHARS_MAX = 16 * AiGateway.ANSWER_TOKENS_MAX;
+
+    private static final String REASONING = "<think>";
+    private static final String REASONING_END = "</think>";
+
+    private final StringBuilder text = new StringBuilder();
+    private @Nullable ChatResponse response;
+
+    /** Where the answer starts in the text, after the reasoning; -1 while that is not known. */
+    private int start = -1;
+
+    /** The end of the reasoning is not before this place in the text. */
+    private int searched;
+
+    private boolean isUnreadable;
+    private boolean isDone;
+
+    /** A client that sends nothing: it takes the library's request, and the listener for the answer. */
+    private static final class Prepared implements HttpClient, HttpClientBuilder {
+        @Nullable
+        HttpRequest request;
+
+        @Nullable
+        ServerSentEventListener listener;
+
+        @Override
+        public void execute(HttpRequest prepared, ServerSentEventParser parser, ServerSentEventListener events) {
+            request = prepared;
+            listener = events;
+        }
+
+        @Override
+        public SuccessfulHttpResponse execute(HttpRequest prepared) {
+            throw new UnsupportedOperationException("every answer is streamed");
+        }
+
+        @Override
+        public Duration connectTimeout() {
+            return Duration.ZERO;
+        }
+
+        @Override
+        public HttpClientBuilder connectTimeout(Duration ignored) {
+            return this;
+        }
+
+        @Override
+        public Duration readTimeout() {
+            return Duration.ZERO;
+        }
+
+        @Override
+        public HttpClientBuilder readTimeout(Duration ignored) {
+            return this;
+        }
+
+        @Override
+        public HttpClient build() {
+            return this;
+        }
+    }
+
+    private ChatModelCall() {}
+
+    /** @throws AiProviderFailure unless the provider has ended an answer with text */
+    static AiGateway.Answer generate(
+            AiSettings.Provider provider,
+            String model,
+            AiRequest question,
+            AiHttpExchange exchange,
+            AiCounters.Calls counters,
+            boolean asksUsage)
+            throws IOException, InterruptedException {
+        ChatModelCall chat = new ChatModelCall();
+        Prepared prepared = new Prepared();
+        model(provider, model, exchange.key, question.options.answerTokensMax(), prepared)
+                .chat(messages(question), chat);
+        HttpRequest request = Objects.requireNonNull(prepared.request);
+        ServerSentEventListener listener = Objects.requireNonNull(prepared.listener);
+        Map<String, String> headers = new HashMap<>();
+        request.headers().forEach((name, values) -> headers.put(name, String.join(", ", values)));
+        // Without this header a server or a proxy may compress the events.
+        headers.put("Accept-Encoding", "identity");
+        byte[] body = request.body().getBytes(StandardCharsets.UTF_8);
+        if (!asksUsage) {
+            body = SnakeCaseJson.write(
+                    SnakeCaseJson.read(body, ObjectNode.class).without("stream_options"));
+        }
+        exchange.post(URI.create(request.url()), headers, body, (name, data, json) -> {
+            int before = chat.text.length();
+            chat.isDone |= data.equals(DONE);
+            chat.decode(() -> listener.onEvent(new ServerSentEvent(name.isEmpty() ? null : name, usual(data, json))));
+            String piece = chat.answerAfter(before);
+            if (!piece.isEmpty()) {
+                question.deliver(piece);
+            }
+            return chat.isDone || chat.response != null;
+        });
+        chat.decode(listener::onClose);
+        return chat.answer(provider, model, counters);
+    }
+
+    /** The library reads neither content in parts, as Mistral sends it, nor an empty reason in the middle of an answer. */
+    private static String usual(String event, JsonNode json) {
+        if (!(json.at("/choices/0") instanceof ObjectNode choice)) {
+            return event;
+        }
+        if ("".equals(choice.path("finish_reason").textValue())) {
+            choice.remove("finish_reason");
+        }
+        if (choice.at("/delta/content") instanceof ArrayNode parts) {
+            choice.withObjectProperty("delta")
+                    .put(
+                            "content",
+                            parts.valueStream()
+                                    .map(part -> part.path("text").asText(""))
+                                    .collect(Collectors.joining()));
+        }
+        return json.toString();
+    }
+
+    /** What the answer has gained since the text had this length. Many open models write their reasoning before it, between tags. */
+    private String answerAfter(int before) {
+        if (start >= 0) {
+            return text.substring(before);
+        }
+        int first = afterBlanks(0);
+        String head = text.substring(first, Math.min(text.length(), first + REASONING.length()));
+        if (!REASONING.startsWith(head)) {
+            start = 0;
+        } else {
+            int end = text.indexOf(REASONING_END, searched);
+            searched = end < 0 ? Math.max(0, text.length() - REASONING_END.length()) : end;
+            int next = end < 0 ? text.length() : afterBlanks(end + REASONING_END.length());
+            start = next < text.length() ? next : -1;
+        }
+        return start < 0 ? "" : text.substring(start);
+    }
+
+    private int afterBlanks(int from) {
+        int at = from;
+        while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
+            at++;
+        }
+        return at;
+    }
+
+    private static StreamingChatModel model(
+            AiSettings.Provider provider, String model, String key, int tokensMax, HttpClientBuilder client) {
+        String url = provider.url().toString();
+        return switch (provider.type()) {
+            case ANTHROPIC ->
+                AnthropicStreamingChatModel.builder()
+                        .httpClientBuilder(client)
+                        .baseUrl(url)
+                        .apiKey(key)
+                        .modelName(model)
+                        .maxTokens(tokensMax)
+                        .build();
+            case GEMINI ->
+                GoogleAiGeminiStreamingChatModel.builder()
+                        .httpClientBuilder(client)
+                        .baseUrl(url)
+                        .apiKey(key)
+                        .modelName(model)
+                        .maxOutputTokens(tokensMax)
+                        .returnThinking(false)
+                        .build();
+            case OPENAI, OPENROUTER, COMPATIBLE -> {
+                var chat = OpenAiStreamingChatModel.builder()
+                        .httpClientBuilder(client)
+                        .baseUrl(url)
+                        .apiKey(key.isEmpty() ? null : key)
+                        .modelName(model);
+                // OpenAI's reasoning models refuse max_tokens, and Ollama knows only that.
+                boolean isOpenAi = provider.type() == AiSettings.Type.OPENAI;
+                yield (isOpenAi ? chat.maxCompletionTokens(tokensMax) : chat.maxTokens(tokensMax)).build();
+            }
+        };
+    }
+
+    private static List<ChatMessage> messages(AiRequest question) {
+        List<ChatMessage> all = new ArrayList<>();
+        if (!question.system.isBlank()) {
+            all.add(SystemMessage.from(question.system));
+        }
+        for (AiGateway.Message each : question.messages) {
+            all.add(each.fromUser() ? UserMessage.from(each.text()) : AiMessage.from(each.text()));
+        }
+        return all;
+    }
+
+    /** The library's exceptions quote the provider's bytes, so they are not propagated. */
+    private void decode(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException unexpected) {
+            onError(unexpected);
+        }
+        if (isUnreadable) {
+            throw new AiProviderFailure(
+                    AiProviderFailure.Kind.FAILED, "the provider has sent an event of an unknown form; check its type");
+        }
+        if (text.length() > TEXT_CHARS_MAX) {
+            throw new AiProviderFailure(
+                    AiProviderFailure.Kind.MISCONFIGURED,
+                    "the provider has sent more than " + TEXT_CHARS_MAX + " characters; choose another model");
+        }
+    }
+
+    private AiGateway.Answer answer(AiSettings.Provider provider, String model, AiCounters.Calls counters) {
+        // The library takes the end of the connection for the end of the answer.
+        if (response == null || (response.finishReason() == null && !isDone)) {
+            throw new AiProviderFailure(
+                    AiProviderFailure.Kind.FAILED, "the stream has ended before the answer; try again");
+        }
+        TokenUsage usage = Objects.requireNonNullElseGet(response.tokenUsage(), TokenUsage::new);
+        long input = count(usage.inputTokenCount());
+        // Gemini bills its reasoning as output, but counts it only in the total.
+        long output = Math.max(count(usage.outputTokenCount()), count(usage.totalTokenCount()) - input);
+        Double cost = provider.cost(model, input, output);
+        counters.used(input, output, cost == null ? 0 : cost);
+        FinishReason end = response.finishReason();
+        if (start < 0) {
+            throw new AiProviderFailure(
+                    AiProviderFailure.Kind.REFUSED,
+                    end == FinishReason.LENGTH
+                            ? "the model has used all tokens before its answer; allow more, or choose another model"
+                            : "the model has answered without text; ask in another way, or choose another model");
+        }
+        boolean truncated = end != null && end != FinishReason.STOP;
+        return new AiGateway.Answer(
+                text.substring(start), provider.name(), model, input, output, cost, false, truncated);
+    }
+
+    private static long count(@Nullable Integer tokens) {
+        return tokens == null ? 0 : Math.max(0, tokens);
+    }
+
+    @Override
+    public void onPartialResponse(String piece) {
+        text.append(piece);
+    }
+
+    @Override
+    public void onCompleteResponse(ChatResponse whole) {
+        response = whole;
+    }
+
+    @Override
+    public void onError(Throwable error) {
+        isUnreadable = true;
+    }
+}

@@ -1,0 +1,240 @@
+package io.synap.logs.assistant.context;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.analysis.classify.ErrorCategory;
+import io.synap.logs.analysis.classify.PatternClassification;
+import io.synap.logs.analysis.classify.PatternClassifier;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectCheckpoint;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.TokenBudget;
+import io.synap.protocol.error.SynapException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A completed analysis, or else the present patterns of a project, as evidence for a language model. It checks no permission. Its
+ * methods wait for the server. Immutable.
+ */
+public final class AnalysisPromptContext {
+    /** The member of the evidence that counts the patterns which are on none of its pages. */
+    static final String NOT_LISTED = "patterns_not_listed";
+
+    /** Of a project without an analysis. */
+    private static final int PATTERNS_MAX = 100;
+
+    private static final TieredProjection ANALYSIS = new TieredProjection(
+            "project analysis=id from@report/summary/first_ms to@report/summary/last_ms records=report/summary/records"
+                    + " errors=report/summary/errors partial=report/summary/partial",
+            "name file room filters analysed@ended_ms pattern_count=report/summary/patterns"
+                    + " anomaly_count=report/summary/anomalies correlation_count=report/summary/correlations"
+                    + " levels=report/summary/levels classes=report/summary/classes",
+            "quality=report/quality");
+    private static final TieredProjection PROBLEM = new TieredProjection(
+            "pattern_id severity category count template", "first@first_ms last@last_ms example", "level confidence");
+    private static final TieredProjection PATTERN =
+            new TieredProjection("pattern_id count template", "level", "first@first_ms last@last_ms example");
+    private static final TieredProjection FURTHER =
+            new TieredProjection("pattern_id=id count category template", "", "");
+    private static final TieredProjection ANOMALY = new TieredProjection(
+            "kind from@from_ms pattern_id source template",
+            "to@to_ms explanation",
+            "score record_id related_pattern_ids");
+    private static final TieredProjection BOTTLENECK = new TieredProjection(
+            "template p95_ms trend=trend/direction",
+            "pattern_id name count p50_ms max_ms",
+            "total_ms p99_ms change_points");
+    private static final TieredProjection STEP = new TieredProjection("from@start_ms count errors", "", "");
+
+    private static final Comparator<AnalysisReport.TopPattern> WORST_FIRST = Comparator.comparing(
+                    AnalysisReport.TopPattern::severity)
+            .thenComparingLong(AnalysisReport.TopPattern::count)
+            .reversed();
+
+    private final LogProjectStore store;
+    private final ProjectRooms rooms;
+    private final @Nullable CompletedAnalysis analysis;
+
+    private AnalysisPromptContext(LogProjectStore store, String project, @Nullable CompletedAnalysis analysis) {
+        this.store = store;
+        this.rooms = store.rooms(project);
+        this.analysis = analysis;
+    }
+
+    /**
+     * @param analysis its id; empty for the one that was completed last, or for the present patterns if there is none
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND; INVALID_ARGUMENT if it is not completed
+     */
+    public static AnalysisPromptContext of(LogProjectStore store, String project, String analysis) {
+        return new AnalysisPromptContext(
+                store,
+                project,
+                analysis.isEmpty()
+                        ? CompletedAnalysis.latest(store, project).orElse(null)
+                        : CompletedAnalysis.read(store, project, analysis));
+    }
+
+    /** The present patterns, also if the project has an analysis. */
+    public static AnalysisPromptContext ofPresent(LogProjectStore store, String project) {
+        return new AnalysisPromptContext(store, project, null);
+    }
+
+    public Optional<CompletedAnalysis> analysis() {
+        return Optional.ofNullable(analysis);
+    }
+
+    /**
+     * The evidence for a prompt: redacted JSON of at most so many tokens, with {@code omitted} for what does not fit.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the budget is below {@link TokenBudget#BUDGET_MIN}
+     */
+    public ObjectNode within(int budget, TextRedactor redaction) {
+        DetailTier tier = budget < 2 * DetailTier.MINIMAL.tokensMax() ? DetailTier.MINIMAL : DetailTier.STANDARD;
+        ObjectNode json = TokenBudget.of(evidence(tier, redaction), tier, budget, "", null)
+                .json();
+        ObjectNode data = json.withObjectProperty("data");
+        return json.has("omitted") ? data.set("omitted", json.get("omitted")) : data;
+    }
+
+    /** All that the tier shows, as a result for {@link TokenBudget}. */
+    public ObjectNode evidence(DetailTier tier, TextRedactor redaction) {
+        if (analysis == null) {
+            return present(tier, redaction);
+        }
+        AnalysisReport report = analysis.report();
+        // Findings have the templates of these patterns, and not their examples.
+        report.patterns().forEach(each -> redaction.learn(each.example()));
+        ObjectNode json = ANALYSIS.of(SnakeCaseJson.MAPPER.valueToTree(analysis), tier, redaction);
+        if (!report.summary().limitsReached().isEmpty()) {
+            json.put("limits_reached", String.join(" ", report.summary().limitsReached()));
+        }
+        json.set("problems", PROBLEM.ofAll(problems(report.patterns()), tier, redaction));
+        json.set("anomalies", ANOMALY.ofAll(report.anomalies(), tier, redaction));
+        json.set("correlations", TieredProjection.CORRELATION.ofAll(report.correlations(), tier, redaction));
+        json.set("bottlenecks", BOTTLENECK.ofAll(report.bottlenecks(), tier, redaction));
+        json.set("other_patterns", PATTERN.ofAll(others(report.patterns()), tier, redaction));
+        if (tier == DetailTier.FULL) {
+            Set<String> shown = report.patterns().stream()
+                    .map(AnalysisReport.TopPattern::patternId)
+                    .collect(Collectors.toSet());
+            List<?> further = analysis.inventory(store).patterns().stream()
+                    .filter(each -> !shown.contains(each.id()))
+                    .toList();
+            json.set("rarer_patterns", FURTHER.ofAll(further, tier, redaction));
+            json.set("timeline", STEP.ofAll(report.timeline(), tier, redaction));
+        }
+        int listed = report.patterns().size() + json.path("rarer_patterns").size();
+        return report.summary().patterns() > listed
+                ? json.put(NOT_LISTED, report.summary().patterns() - listed)
+                : json;
+    }
+
+    private static List<AnalysisReport.TopPattern> problems(List<AnalysisReport.TopPattern> patterns) {
+        return patterns.stream()
+                .filter(each -> each.category() != ErrorCategory.NONE)
+                .sorted(WORST_FIRST)
+                .toList();
+    }
+
+    private static List<AnalysisReport.TopPattern> others(List<AnalysisReport.TopPattern> patterns) {
+        return patterns.stream()
+                .filter(each -> each.category() == ErrorCategory.NONE)
+                .toList();
+    }
+
+    /** The patterns that report a problem, the most severe first. They are not redacted. */
+    public List<AnalysisReport.TopPattern> problems() {
+        return problems(analysis == null ? presentPatterns() : analysis.report().patterns());
+    }
+
+    /** The patterns with the most severe levels, and among those the most frequent. */
+    private List<AnalysisReport.TopPattern> presentPatterns() {
+        Comparator<SampledPattern> order = Comparator.comparing(
+                SampledPattern::summary,
+                Comparator.comparingInt((PatternSummary each) -> PatternSummary.LEVELS.indexOf(each.severity()))
+                        .thenComparingLong(PatternSummary::count)
+                        .thenComparing(PatternSummary::id));
+        PriorityQueue<SampledPattern> kept = new PriorityQueue<>(order);
+        new StoredPatternReader(rooms)
+                .sampled()
+                .filter(each -> !each.summary().ignored())
+                .forEach(each -> {
+                    kept.add(each);
+                    if (kept.size() > PATTERNS_MAX) {
+                        kept.remove();
+                    }
+                });
+        PatternClassifier classifier = PatternClassifier.of(store, rooms.project());
+        return kept.stream()
+                .sorted(order.reversed())
+                .map(each -> classified(each, classifier))
+                .toList();
+    }
+
+    private ObjectNode present(DetailTier tier, TextRedactor redaction) {
+        List<AnalysisReport.TopPattern> patterns = presentPatterns();
+        ProjectCheckpoint last = rooms.checkpoint();
+        ObjectNode json = SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("project", rooms.project())
+                .put("records", last.entries())
+                .put("pattern_count", last.patterns());
+        json.set("problems", PROBLEM.ofAll(problems(patterns), tier, redaction));
+        return json.set("other_patterns", PATTERN.ofAll(others(patterns), tier, redaction));
+    }
+
+    /**
+     * These patterns with their examples: as the analysis has them, or else as they are at present.
+     *
+     * @throws SynapException PATTERN_NOT_FOUND
+     */
+    public ArrayNode patterns(List<String> ids, TextRedactor redaction) {
+        List<AnalysisReport.TopPattern> known =
+                analysis == null ? List.of() : analysis.report().patterns();
+        PatternClassifier classifier = PatternClassifier.of(store, rooms.project());
+        StoredPatternReader stored = new StoredPatternReader(rooms);
+        List<AnalysisReport.TopPattern> patterns = ids.stream()
+                .map(id -> known.stream()
+                        .filter(each -> each.patternId().equals(id))
+                        .findFirst()
+                        .orElseGet(() -> classified(stored.sampled(StoredPatternReader.checkId(id)), classifier)))
+                .toList();
+        return PROBLEM.ofAll(patterns, DetailTier.STANDARD, redaction);
+    }
+
+    /** A pattern as it is at present, in the form that an analysis keeps. */
+    public static AnalysisReport.TopPattern classified(SampledPattern pattern, PatternClassifier classifier) {
+        return classified(pattern.summary(), pattern.example().get(), classifier.classify(pattern));
+    }
+
+    public static AnalysisReport.TopPattern classified(
+            PatternSummary summary, String example, PatternClassification found) {
+        return new AnalysisReport.TopPattern(
+                summary.id(),
+                summary.template(),
+                summary.count(),
+                summary.severity(),
+                Objects.requireNonNullElse(summary.firstSeenMs(), 0L),
+                Objects.requireNonNullElse(summary.lastSeenMs(), 0L),
+                example,
+                found.category(),
+                found.severity(),
+                found.confidence(),
+                found.evidence());
+    }
+}

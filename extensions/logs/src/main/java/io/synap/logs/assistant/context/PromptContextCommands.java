@@ -1,0 +1,68 @@
+package io.synap.logs.assistant.context;
+
+import io.synap.extension.text.ConsoleLinks;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.TokenBudget;
+import java.util.List;
+import java.util.Map;
+
+/** Returns an analysis' context within a token budget. Thread-safe. */
+public final class PromptContextCommands {
+    /** For a caller that puts the server's address before the link. */
+    private static final int ORIGIN_TOKENS = 40;
+
+    private static final LogCommand GET = LogCommand.of(
+                    "logs.context",
+                    ProjectPermission.READ,
+                    "Shows an analysis for a language model, within a budget of tokens.")
+            .at("GET", LogCommand.PROJECT + "/mcp/context")
+            .takes("project:string analysis?:string tier?:string cursor?:string")
+            .answers(TokenBudget.FIELDS);
+
+    public static final List<LogCommand> COMMANDS = List.of(GET);
+
+    private final LogProjectStore store;
+
+    public PromptContextCommands(LogProjectStore store) {
+        this.store = store;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(GET, this::get);
+    }
+
+    private ExtensionReply get(ExtensionRequest request) {
+        DetailTier tier = DetailTier.of(request.text("tier", DetailTier.STANDARD.text()));
+        String cursor = request.has("cursor") ? request.text("cursor") : null;
+        // A cursor keeps to its analysis when a later one is completed.
+        String ofCursor = cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));
+        AnalysisPromptContext context =
+                AnalysisPromptContext.of(store, request.project(), request.text("analysis", ofCursor));
+        String id = context.analysis().map(CompletedAnalysis::id).orElse("");
+        ObjectNode evidence = context.evidence(tier, TextRedactor.of(store));
+        if (id.isEmpty()) {
+            evidence.put(
+                    "advice",
+                    evidence.path("records").asLong() == 0
+                            ? "The project has no records. Upload a file or add a source."
+                            : "No analysis is completed; these are the most severe patterns so far. Start an analysis"
+                                    + " for anomalies, correlations and bottlenecks.");
+        } else if (evidence.has(AnalysisPromptContext.NOT_LISTED)) {
+            evidence.put("advice", "The tier full has up to 2,000 patterns, and the list of patterns has all.");
+        }
+        String path = ConsoleLinks.path(request.project(), id.isEmpty() ? "patterns" : "analyses", "analysis", id);
+        String link = request.link(store.settings().links(), path);
+        int budget = tier.tokensMax() - (link.equals(path) ? ORIGIN_TOKENS : 0);
+        return ExtensionReply.of(TokenBudget.of(evidence.put("link", link), tier, budget, id, cursor)
+                .json());
+    }
+}

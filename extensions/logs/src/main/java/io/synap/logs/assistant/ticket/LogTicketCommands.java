@@ -1,0 +1,273 @@
+package io.synap.logs.assistant.ticket;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.analysis.anomaly.FullScanRunner;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.assistant.context.AnalysisPromptContext;
+import io.synap.extension.text.ConsoleLinks;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.TokenBudget;
+import io.synap.client.codec.Codec;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomSettings;
+import io.synap.client.transport.Durability;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** The tickets of each project, in a compacted room with their ids as keys. Nothing of them stays on the heap. Thread-safe. */
+public final class LogTicketCommands {
+    /** Finding a ticket reads the whole room. */
+    private static final int TICKETS_MAX = 1000;
+
+    private static final int TITLE_CHARS_MAX = 200;
+    private static final int DESCRIPTION_CHARS_MAX = 4000;
+    private static final int PATTERNS_MAX = 10;
+
+    private static final String ALL = LogCommand.PROJECT + "/mcp/tickets";
+    private static final String ONE = ALL + "/{id}";
+    private static final String SHOWN = "id:string title:string description:string severity:string status:string"
+            + " analysis:string patterns:array author:string created_ms:integer updated_ms:integer link:string"
+            + " evidence?:object";
+
+    private static final LogCommand CREATE = LogCommand.of(
+                    "logs.create_ticket", ProjectPermission.WRITE, "Creates a ticket, with a copy of its evidence.")
+            .at("POST", ALL)
+            .takes("project:string id?:string title:string description?:string severity?:string analysis?:string"
+                    + " patterns?:array")
+            .answers(SHOWN + " created:boolean")
+            .status(201);
+    private static final LogCommand LIST = Ticket.FIELDS.declare(LogCommand.of(
+                    "logs.list_tickets", ProjectPermission.READ, "Lists the tickets of a project, the newest first.")
+            .at("GET", ALL)
+            .takes("project:string row_cursors?:boolean"));
+    private static final LogCommand GET = LogCommand.of(
+                    "logs.get_ticket", ProjectPermission.READ, "Shows a ticket with its evidence.")
+            .at("GET", ONE)
+            .takes("project:string id:string")
+            .answers(SHOWN);
+    private static final LogCommand UPDATE = LogCommand.of(
+                    "logs.update_ticket", ProjectPermission.WRITE, "Changes the status or the severity of a ticket.")
+            .at("PATCH", ONE)
+            .takes("project:string id:string status?:string severity?:string")
+            .answers(SHOWN);
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_ticket", ProjectPermission.CONFIGURE, "Deletes a ticket.")
+            .at("DELETE", ONE)
+            .takes("project:string id:string")
+            .answers("id:string deleted:boolean");
+
+    public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE);
+
+    private final LogProjectStore store;
+
+    public LogTicketCommands(LogProjectStore store) {
+        this.store = store;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(
+                CREATE, this::create,
+                LIST, this::list,
+                GET, request -> ExtensionReply.of(linked(request, json(get(request)))),
+                UPDATE, this::update,
+                DELETE, this::delete);
+    }
+
+    private ExtensionReply create(ExtensionRequest request) {
+        // The answer has evidence from the logs.
+        request.caller().require(ProjectPermission.READ, request.project());
+        Ticket ticket = requested(request);
+        ProjectRooms rooms = store.rooms(request.project());
+        // Before the evidence is read, so that a repetition also succeeds if the analysis has been deleted.
+        Optional<ObjectNode> earlier = earlier(request, ticket);
+        if (earlier.isEmpty()) {
+            ObjectNode json =
+                    SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(ticket).set("evidence", evidence(request, ticket));
+            synchronized (this) {
+                earlier = earlier(request, ticket);
+                if (earlier.isEmpty()) {
+                    freeCapacity(rooms);
+                    put(rooms, json);
+                    return ExtensionReply.of(linked(request, json).put("created", true));
+                }
+            }
+        }
+        return ExtensionReply.of(200, linked(request, earlier.get()).put("created", false));
+    }
+
+    private Ticket requested(ExtensionRequest request) {
+        String title = request.text("title").strip();
+        if (title.isEmpty() || title.length() > TITLE_CHARS_MAX || title.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid(
+                    "title has 1 to " + TITLE_CHARS_MAX + " characters, and no control characters");
+        }
+        String description = request.text("description", "");
+        if (description.length() > DESCRIPTION_CHARS_MAX) {
+            throw ExtensionRequest.invalid("description has at most " + DESCRIPTION_CHARS_MAX + " characters");
+        }
+        String random = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 12);
+        long now = store.clock().millis();
+        return new Ticket(
+                LogProjectStore.checkId("ticket", request.text("id", random)),
+                title,
+                description,
+                choice(request, "severity", "medium", Ticket.SEVERITIES),
+                Ticket.STATUSES.getFirst(),
+                request.text("analysis", ""),
+                FullScanRunner.texts(request, "patterns", PATTERNS_MAX).stream()
+                        .distinct()
+                        .toList(),
+                request.caller().user(),
+                now,
+                now);
+    }
+
+    private static String choice(ExtensionRequest request, String name, String otherwise, List<String> choices) {
+        String chosen = request.text(name, otherwise);
+        if (!choices.contains(chosen)) {
+            throw ExtensionRequest.invalid(name + " must be one of " + String.join(", ", choices));
+        }
+        return chosen;
+    }
+
+    /** The ticket that the same request has made. Without an id, one that is done does not count: its problem has returned. */
+    private Optional<ObjectNode> earlier(ExtensionRequest request, Ticket ticket) {
+        if (!request.has("id")) {
+            return events(request)
+                    .filter(event -> {
+                        Ticket other = ticket(event);
+                        return !other.isDone() && other.repeats(ticket);
+                    })
+                    .findFirst()
+                    .map(LogTicketCommands::json);
+        }
+        Optional<RoomEvent<byte[]>> found = find(request);
+        if (found.isPresent() && !ticket(found.get()).repeats(ticket)) {
+            throw new SynapException(ErrorCode.TICKET_EXISTS, "another ticket has the id '" + ticket.id() + "'");
+        }
+        return found.map(LogTicketCommands::json);
+    }
+
+    private ObjectNode evidence(ExtensionRequest request, Ticket ticket) {
+        AnalysisPromptContext context = ticket.analysis().isEmpty()
+                ? AnalysisPromptContext.ofPresent(store, request.project())
+                : AnalysisPromptContext.of(store, request.project(), ticket.analysis());
+        TextRedactor redaction = TextRedactor.of(store);
+        ObjectNode linked = SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .set("linked_patterns", context.patterns(ticket.patterns(), redaction));
+        // The budget has capacity for all patterns; the tier cuts their texts.
+        ObjectNode evidence = TokenBudget.of(linked, DetailTier.STANDARD, DetailTier.FULL.tokensMax(), "", null)
+                .json()
+                .withObjectProperty("data");
+        return ticket.analysis().isEmpty()
+                ? evidence
+                : evidence.setAll(context.within(DetailTier.STANDARD.tokensMax(), redaction));
+    }
+
+    private void freeCapacity(ProjectRooms rooms) {
+        // Not after the removal of the project has started, which would leave the room behind.
+        var _ = store.catalogue().exclusively(() -> {
+            var _ = store.catalogue().project(rooms.project());
+            return rooms.rooms()
+                    .getOrCreate(rooms.tickets(), RoomSettings.unchanged().compactByKey(true));
+        });
+        if (rooms.rooms().info(rooms.tickets()).length() >= TICKETS_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "a project has at most " + TICKETS_MAX + " tickets; delete those that are closed");
+        }
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        return Ticket.FIELDS.answer(
+                request,
+                events(request).map(LogTicketCommands::ticket),
+                ticket -> linked(request, SnakeCaseJson.MAPPER.valueToTree(ticket)));
+    }
+
+    private synchronized ExtensionReply update(ExtensionRequest request) {
+        request.caller().require(ProjectPermission.READ, request.project());
+        if (!request.has("status") && !request.has("severity")) {
+            throw ExtensionRequest.invalid("status or severity is missing");
+        }
+        ObjectNode json = json(get(request));
+        json.put("status", choice(request, "status", json.path("status").asText(), Ticket.STATUSES))
+                .put(
+                        "severity",
+                        choice(request, "severity", json.path("severity").asText(), Ticket.SEVERITIES))
+                .put("updated_ms", store.clock().millis());
+        put(store.rooms(request.project()), json);
+        return ExtensionReply.of(linked(request, json));
+    }
+
+    private synchronized ExtensionReply delete(ExtensionRequest request) {
+        durable().remove(store.rooms(request.project()).tickets(), get(request).offset());
+        return ExtensionReply.of(SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", request.text("id"))
+                .put("deleted", true));
+    }
+
+    private BlockingRooms<byte[]> durable() {
+        return store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
+    }
+
+    private void put(ProjectRooms rooms, JsonNode ticket) {
+        durable()
+                .publish(
+                        rooms.tickets(),
+                        NewEvent.of(SnakeCaseJson.write(ticket))
+                                .key(ticket.path("id").asText()));
+    }
+
+    /** A ticket that changes during the reading can appear again later, and then that form counts. */
+    private Stream<RoomEvent<byte[]>> events(ExtensionRequest request) {
+        ProjectRooms rooms = store.rooms(request.project());
+        return ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.rooms().info(rooms.tickets()))
+                ? rooms.events(rooms.tickets(), From.first())
+                : Stream.of();
+    }
+
+    private Optional<RoomEvent<byte[]>> find(ExtensionRequest request) {
+        Optional<String> id = Optional.of(LogProjectStore.checkId("ticket", request.text("id")));
+        return events(request).filter(event -> event.key().equals(id)).findFirst();
+    }
+
+    private RoomEvent<byte[]> get(ExtensionRequest request) {
+        return find(request)
+                .orElseThrow(() -> new SynapException(
+                        ErrorCode.TICKET_NOT_FOUND, "no ticket has the id '" + request.text("id") + "'"));
+    }
+
+    private static Ticket ticket(RoomEvent<byte[]> event) {
+        return SnakeCaseJson.read(event.value(), Ticket.class);
+    }
+
+    private static ObjectNode json(RoomEvent<byte[]> event) {
+        return SnakeCaseJson.read(event.value(), ObjectNode.class);
+    }
+
+    private ObjectNode linked(ExtensionRequest request, ObjectNode ticket) {
+        String path = ConsoleLinks.path(
+                request.project(), "tickets", "ticket", ticket.path("id").asText());
+        return ticket.put("link", request.link(store.settings().links(), path));
+    }
+}

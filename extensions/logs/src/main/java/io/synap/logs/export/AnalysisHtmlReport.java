@@ -1,0 +1,300 @@
+package io.synap.logs.export;
+
+import static io.synap.extension.text.HtmlBuilder.text;
+import static io.synap.logs.export.ReportValueFormat.capital;
+import static io.synap.logs.export.ReportValueFormat.count;
+import static io.synap.logs.export.ReportValueFormat.duration;
+import static io.synap.logs.export.ReportValueFormat.percent;
+
+import io.synap.extension.text.HtmlBuilder;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.analysis.classify.ErrorSeverity;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.extension.text.ClasspathResources;
+import io.synap.extension.text.Sha256;
+import java.time.ZoneId;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Renders an analysis report as a self-contained HTML page without scripts. Confined to one thread. */
+public final class AnalysisHtmlReport {
+    private static final String STYLE = ClasspathResources.text(AnalysisHtmlReport.class, "report.css");
+    /** The empty icon keeps a browser from asking for one. */
+    static final String POLICY = "default-src 'none'; style-src " + Sha256.source(STYLE)
+            + "; img-src data:; base-uri 'none'; form-action 'none'";
+
+    /** The rest of a long list is folded. */
+    private static final int OPEN_ITEMS = 6;
+
+    private final JsonNode document;
+    private final AnalysisReport report;
+    private final AnalysisReport.Summary summary;
+    private final ReportValueFormat figures;
+    private final HtmlBuilder html = new HtmlBuilder();
+
+    /**
+     * @param document has all texts of logs and users, which can be redacted
+     * @param report is only for numbers and for the server's own words
+     */
+    AnalysisHtmlReport(JsonNode document, AnalysisReport report, String zone) {
+        this.document = document;
+        this.report = report;
+        summary = report.summary();
+        figures = new ReportValueFormat(ZoneId.of(zone));
+    }
+
+    String html() {
+        String subject = text(document, "file_name") + text(document, "room") + text(document, "source_name");
+        String name = text(document, "name");
+        String title = !name.isEmpty()
+                ? name
+                : "Analysis of " + (subject.isEmpty() ? text(document, "project_name") : subject);
+        html.add("<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">")
+                .add("<meta http-equiv=\"Content-Security-Policy\" content=\"{}\">", POLICY)
+                .add("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">")
+                .add("<meta name=\"referrer\" content=\"no-referrer\"><link rel=\"icon\" href=\"data:,\">")
+                .add("<title>{}</title><style>", title)
+                .add(STYLE)
+                .add(
+                        "</style></head><body>\n<header><p class=\"brand\">Log report · <bdi>{}</bdi></p>",
+                        text(document, "project_name"))
+                .add("<h1 dir=\"auto\">{}</h1><p class=\"facts\">", title);
+        if (!name.isEmpty() && !subject.isEmpty()) {
+            html.add("<bdi>{}</bdi>", subject);
+        }
+        if (summary.firstMs() != null && summary.lastMs() != null) {
+            html.add("<span>{} ({})</span>", figures.span(summary.firstMs(), summary.lastMs()), figures.zone());
+        }
+        html.add("</p></header>\n<main>");
+        notices();
+        if (summary.records() > 0) {
+            overview();
+            findings();
+        }
+        about();
+        return html.add(
+                        "</main>\n<footer>Made by Synap on {} ({}) from the analysis {}.</footer></body></html>\n",
+                        figures.time(document.path("exported_ms").asLong()),
+                        figures.zone(),
+                        text(document, "id"))
+                .toString();
+    }
+
+    private List<JsonNode> list(String name) {
+        return document.path("result").path(name).valueStream().toList();
+    }
+
+    private void notices() {
+        if (summary.records() == 0) {
+            notice("No records.", "The analysis has found none in its range and with its filters.");
+        }
+        if (summary.partial() != null) {
+            notice("This result is partial.", capital(text(document.at("/result/summary"), "partial")) + ".");
+        }
+        long missing = document.path("records_missing").asLong();
+        if (missing > 0) {
+            notice(
+                    "Records have expired.",
+                    count(missing) + " of the " + count(summary.records(), "record")
+                            + " are no longer stored. This report was calculated with all of them.");
+        }
+    }
+
+    private void notice(String title, String text) {
+        html.add("<p class=\"notice\" role=\"note\"><strong>{}</strong> {}</p>", title, text);
+    }
+
+    private void overview() {
+        html.add("<dl class=\"tiles\">");
+        tile("Records", summary.records(), "in " + count(summary.lines(), "line"), "");
+        tile(
+                "Errors",
+                summary.errors(),
+                percent(summary.errors() / (double) summary.records()) + " of the records",
+                "error");
+        tile("Patterns", summary.patterns(), "kinds of message", "");
+        tile("Anomalies", summary.anomalies(), "and " + count(summary.correlations(), "correlation"), "warn");
+        html.add("</dl>\n");
+        brief();
+        html.add("<section class=\"whole\"><h2>Timeline</h2>");
+        SvgCharts.timeline(html, report.timeline(), report.anomalies(), figures);
+        html.add("</section>\n<div class=\"pair\"><section class=\"whole\"><h2>Levels</h2>");
+        SvgCharts.shares(
+                html,
+                "Records by level",
+                summary.levels().entrySet().stream()
+                        .sorted(Map.Entry.comparingByKey(
+                                Comparator.comparing(LogEntryLevel::of).reversed()))
+                        .toList());
+        html.add("</section><section class=\"whole\"><h2>Problems by kind of cause</h2>");
+        if (summary.classes().isEmpty()) {
+            html.add("<p class=\"lead\">No message reports a problem.</p>");
+        } else {
+            SvgCharts.shares(
+                    html,
+                    "Records by kind of cause",
+                    summary.classes().entrySet().stream()
+                            .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                            .toList());
+        }
+        html.add("</section></div>\n");
+    }
+
+    private void tile(String name, long value, String note, String kind) {
+        html.add(
+                "<div><dt>{}</dt><dd class=\"value {}\">{}</dd><dd>{}</dd></div>",
+                name,
+                value > 0 ? kind : "",
+                count(value),
+                note);
+    }
+
+    /** The most severe first, and then the most frequent. */
+    private List<JsonNode> problems() {
+        return list("patterns").stream()
+                .filter(each -> !text(each, "category").equals("none"))
+                .sorted(Comparator.comparingInt(each -> -ErrorSeverity.TEXTS.indexOf(text(each, "severity"))))
+                .toList();
+    }
+
+    private void brief() {
+        html.add("<section class=\"whole\"><h2>In brief</h2><dl class=\"about\">");
+        AnalysisReport.Step worst =
+                Collections.max(report.timeline(), Comparator.comparingLong(AnalysisReport.Step::errors));
+        fact(
+                "Errors",
+                worst.errors() == 0
+                        ? "No record has the level error or fatal."
+                        : "They peak at " + count(worst.errors()) + " in the " + duration((double) worst.widthMs())
+                                + " from " + figures.time(worst.startMs()) + ".");
+        problems().stream()
+                .limit(1)
+                .forEach(each -> html.add("<dt>Most severe</dt><dd>")
+                        .code(text(each, "template"))
+                        .add(
+                                "{}, with {} severity.</dd>",
+                                count(each.path("count").asLong(), "time"),
+                                text(each, "severity")));
+        list("bottlenecks").stream()
+                .limit(1)
+                .forEach(each -> html.add("<dt>Most time</dt><dd>")
+                        .code(text(each, "template"))
+                        .add(
+                                "{} in all, typically {}.</dd>",
+                                duration(each.path("total_ms").asDouble()),
+                                duration(each.path("p50_ms").asDouble())));
+        html.add("</dl></section>\n");
+    }
+
+    private void findings() {
+        ReportItemRenderer items = new ReportItemRenderer(html, document, report, figures);
+        List<JsonNode> patterns = list("patterns");
+        long most = problems().stream()
+                .mapToLong(each -> each.path("count").asLong())
+                .max()
+                .orElse(1);
+        section(
+                "Problems",
+                "The frequent messages that report one, the most severe first. Rules estimate cause and severity.",
+                problems(),
+                each -> items.problem(each, most));
+        section(
+                "Anomalies",
+                "What differs from the rest of the records." + firstOf("anomalies", summary.anomalies()),
+                list("anomalies"),
+                items::anomaly);
+        section(
+                "Correlations",
+                "Messages that occur together more often than chance explains. That does not prove a cause."
+                        + firstOf("correlations", summary.correlations()),
+                list("correlations"),
+                items::correlation);
+        section(
+                "Bottlenecks",
+                "Durations that the messages state, the greatest total first.",
+                list("bottlenecks"),
+                items::bottleneck);
+        section(
+                "Most frequent messages",
+                "Each <*> stands for a part that varies.",
+                patterns,
+                each -> items.pattern(each, report.patterns().getFirst().count(), text(each, "level")));
+    }
+
+    private String firstOf(String name, long total) {
+        return total > list(name).size() ? " These are " + list(name).size() + " of " + count(total) + "." : "";
+    }
+
+    private void section(String title, String lead, List<JsonNode> items, Consumer<JsonNode> item) {
+        html.add("<section><h2>{}</h2><p class=\"lead\">{}</p>", title, items.isEmpty() ? "None were found." : lead);
+        int open = items.size() > OPEN_ITEMS + 2 ? OPEN_ITEMS : items.size();
+        if (open > 0) {
+            items(items.subList(0, open), item);
+        }
+        if (open < items.size()) {
+            html.add("<details><summary>{} more</summary>", items.size() - open);
+            items(items.subList(open, items.size()), item);
+            html.add("</details>");
+        }
+        html.add("</section>\n");
+    }
+
+    private void items(List<JsonNode> items, Consumer<JsonNode> item) {
+        html.add("<ul class=\"items\">");
+        for (JsonNode each : items) {
+            html.add("\n<li>");
+            item.accept(each);
+            html.add("</li>");
+        }
+        html.add("</ul>");
+    }
+
+    private void about() {
+        AnalysisReport.Quality quality = report.quality();
+        html.add("<section class=\"whole\"><h2>About this report</h2><dl class=\"about\">");
+        fact("Analysed", figures.time(document.path("ended_ms").asLong()));
+        fact(
+                "Filters",
+                document.path("filters").propertyStream().map(this::filter).collect(Collectors.joining("; ")));
+        fact("Input read", percent(quality.completion()));
+        if (quality.accuracy() != null) {
+            fact(
+                    "Recognized",
+                    percent(quality.accuracy())
+                            + ", the mean of the records in a known format and those with a pattern");
+        }
+        if (quality.confidence() != null) {
+            fact("Confidence", percent(quality.confidence()) + " in the kinds of cause, as the rules estimate it");
+        }
+        fact("Left out", String.join(" ", summary.limitsReached()));
+        fact(
+                "Redaction",
+                document.path("redacted").asBoolean()
+                        ? "What was recognized as secret or personal is replaced by a name in brackets."
+                        : "");
+        html.add("</dl></section>");
+    }
+
+    private String filter(Map.Entry<String, JsonNode> filter) {
+        JsonNode value = filter.getKey().equals("source") ? document.path("source_name") : filter.getValue();
+        boolean isTime = List.of("from", "to").contains(filter.getKey())
+                && value.asText().matches("\\d{1,15}");
+        String name = filter.getKey()
+                .replace("__gte", " at least")
+                .replace("__lte", " at most")
+                .replace("__", " ");
+        return name + " "
+                + (isTime ? figures.time(value.asLong()) : value.isValueNode() ? value.asText() : value.toString());
+    }
+
+    private void fact(String name, String text) {
+        if (!text.isEmpty()) {
+            html.add("<dt>{}</dt><dd>{}</dd>", name, text);
+        }
+    }
+}

@@ -1,0 +1,158 @@
+package io.synap.logs.export;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.CharScanner;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+
+/** The response to one export request: its headers, its rows, and its completion event. Confined to one thread. */
+final class ExportDownload {
+    interface Sink {
+        void add(ExportRow row) throws IOException;
+    }
+
+    interface Content {
+        void writeTo(Sink rows) throws IOException;
+    }
+
+    private static final int NAME_CHARS_MAX = 120;
+    private static final int NAME_BYTES_MAX = 200;
+
+    private final ExtensionRequest request;
+    private final ExportFormat format;
+    private final TextRedactor redaction;
+    private final Map<String, String> headers = new LinkedHashMap<>();
+    /** For the audit log and the event at the end. */
+    private final Map<String, Object> facts = new LinkedHashMap<>();
+
+    private long count;
+
+    ExportDownload(ExtensionRequest request, ExportFormat format, TextRedactor redaction) {
+        this.request = request;
+        this.format = format;
+        this.redaction = redaction;
+        facts.put("project", request.project());
+
+        facts.put("format", format.text());
+        facts.put("redacted", request.flag("redact"));
+    }
+
+    ExportDownload about(String analysis) {
+        facts.put("analysis", analysis);
+        return this;
+    }
+
+    /** @param missing records that belong to the table and are no longer stored */
+    ExtensionReply ofTable(ExportTable table, String name, long missing, Content content) {
+        List<ExportTable.Column> columns =
+                request.has("columns") ? table.columns(request.text("columns")) : table.columns();
+        CsvRowWriter.Dialect dialect = dialect();
+        boolean redacts = request.flag("redact");
+        UnaryOperator<JsonNode> redacted =
+                table == ExportTable.RECORDS ? new RecordRedactor(redaction)::apply : redaction::apply;
+        facts.put("table", table.text());
+        if (missing > 0) {
+            facts.put("missing", missing);
+            headers.put("X-Records-Missing", Long.toString(missing));
+        }
+        return of(missing > 0 ? "partial " + name : name, out -> {
+            ExportRowWriter rows = format == ExportFormat.CSV
+                    ? new CsvRowWriter(out, columns, dialect)
+                    : new JsonRowWriter(out, format == ExportFormat.JSON);
+            try {
+                content.writeTo(row -> {
+                    rows.add(redacts ? ExportRow.of(redacted.apply(row.json())) : row);
+                    count++;
+                });
+            } catch (RuntimeException failed) {
+                endBroken(rows, out, failed);
+                throw failed;
+            } finally {
+                facts.put("rows", count);
+            }
+            rows.end(count, missing);
+        });
+    }
+
+    private static void endBroken(ExportRowWriter rows, OutputStream out, RuntimeException failed) {
+        try {
+            rows.fail("THIS EXPORT IS INCOMPLETE: " + reason(failed));
+            out.flush();
+        } catch (IOException gone) {
+            failed.addSuppressed(gone);
+        }
+    }
+
+    private CsvRowWriter.Dialect dialect() {
+        char delimiter = switch (request.text("delimiter", "comma")) {
+            case "comma", "," -> ',';
+            case "semicolon", ";" -> ';';
+            default -> throw ExtensionRequest.invalid("delimiter must be comma or semicolon");
+        };
+        return new CsvRowWriter.Dialect(delimiter, request.flag("bom") || request.flag("excel"), request.flag("excel"));
+    }
+
+    /** @param name of the file, without the project and the format */
+    ExtensionReply of(String name, ExtensionReply.Writer writer) {
+        headers.put("Content-Type", format.contentType());
+        headers.put("Content-Disposition", disposition(request.project() + " " + name));
+        headers.put("Content-Security-Policy", ReportExporter.POLICY);
+        headers.put("X-Content-Type-Options", "nosniff");
+        headers.put("Cache-Control", "no-store");
+        return new ExtensionReply.Stream(200, headers, out -> {
+            audit("started");
+            try {
+                writer.write(out);
+                out.flush();
+            } catch (IOException | RuntimeException failed) {
+                facts.put("error", reason(failed));
+                end(false);
+                throw failed;
+            }
+            end(true);
+        });
+    }
+
+    private static String reason(Exception failed) {
+        return switch (failed) {
+            case SynapException known -> String.valueOf(known.getMessage());
+            case SynapClientException known -> known.detail();
+            case IOException _ -> "the client has left or stalled";
+            default -> "the server has failed; see its log";
+        };
+    }
+
+    private void end(boolean succeeded) {
+        audit(succeeded ? "completed" : "failed");
+        request.caller().completed("export", succeeded, facts);
+    }
+
+    private void audit(String step) {
+        Map<String, String> details = new LinkedHashMap<>();
+        facts.forEach((name, value) -> details.put(name, value.toString()));
+        request.caller().audit("export." + step, details);
+    }
+
+    /** The name has only letters, digits, hyphens and underscores. A client that lacks RFC 6266 gets those of ASCII. */
+    private String disposition(String name) {
+        String start = CharScanner.cut(name.replaceAll("[^\\p{L}\\p{M}\\p{Nd}_]+", "-"), NAME_CHARS_MAX);
+        while (start.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX) {
+            start = CharScanner.cut(start, start.length() - 1);
+        }
+        String file = start.replaceAll("-$", "") + "." + format.text();
+        String plain = file.replaceAll("[^ -~]", "_");
+        return "attachment; filename=\"" + plain + "\""
+                + (plain.equals(file) ? "" : "; filename*=UTF-8''" + URLEncoder.encode(file, StandardCharsets.UTF_8));
+    }
+}

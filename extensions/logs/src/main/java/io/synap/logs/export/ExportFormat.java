@@ -1,0 +1,31 @@
+package io.synap.logs.export;
+
+import java.util.Locale;
+
+/** An export's file format. */
+public enum ExportFormat {
+    HTML("text/html"),
+    JSON("application/json"),
+    JSONL("application/x-ndjson"),
+    CSV("text/csv");
+
+    private final String media;
+
+    ExportFormat(String media) {
+        this.media = media;
+    }
+
+    /** Without its charset, which is UTF-8. */
+    public String media() {
+        return media;
+    }
+
+    public String contentType() {
+        return media.startsWith("text/") ? media + "; charset=utf-8" : media;
+    }
+
+    /** As in a route, and at the end of a file name. */
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

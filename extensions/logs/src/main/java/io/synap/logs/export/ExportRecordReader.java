@@ -1,0 +1,144 @@
+package io.synap.logs.export;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.query.index.SearchCriteria;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.client.room.EventPage;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Reads the records that are stored when an export's scan starts, in ingestion order. Unlike a selection for a
+ * calculation, it notices if any is removed before it is read. Confined to one thread, which may wait.
+ */
+final class ExportRecordReader {
+    interface Reader<E extends Exception> {
+        void read(Found record) throws E;
+    }
+
+    private static final int PAGE_EVENTS = 4;
+    private static final int STARTS_MAX = 10;
+    private static final long ALL = Long.MAX_VALUE;
+
+    private final LogProjectStore store;
+    private final ProjectRooms rooms;
+    private final LogRecordQuery query;
+    private final Predicate<Found> text;
+    private final long receivedMillisMax;
+    /** How many an analysis has read; later ones are not its records. */
+    private final long countMax;
+
+    private ExportRecordReader(
+            LogProjectStore store, String project, ObjectNode filters, long receivedMillisMax, long countMax) {
+        this.store = store;
+        this.receivedMillisMax = receivedMillisMax;
+        this.countMax = countMax;
+        rooms = store.rooms(project);
+        query = new LogRecordQuery(store, project, filters);
+        text = filters.has("q") ? SearchCriteria.testOfText(store, project, filters) : _ -> true;
+    }
+
+    /** @param filters with {@code q}; other arguments are ignored */
+    static ExportRecordReader of(LogProjectStore store, String project, ObjectNode filters) {
+        return new ExportRecordReader(store, project, filters, ALL, ALL);
+    }
+
+    /** Those that an analysis of a file or a range has read. */
+    static ExportRecordReader of(LogProjectStore store, CompletedAnalysis analysis) {
+        ObjectNode filters = analysis.filters().deepCopy();
+        boolean isOfFile = !analysis.file().isEmpty();
+        return new ExportRecordReader(
+                store,
+                analysis.project(),
+                isOfFile ? filters.put("source", analysis.file()) : filters,
+                isOfFile ? ALL : analysis.endedMs(),
+                analysis.report().summary().records());
+    }
+
+    /** How many records of an analysis are no longer stored; empty if {@code goesOn} has ended the count. */
+    OptionalLong missing(BooleanSupplier goesOn) {
+        RoomInfo room = rooms.rooms().info(rooms.records());
+        // A room of records starts with a mark, which is removed at once.
+        if (room.entriesAdded() <= room.length() + 1
+                && UploadedFileMetadata.deletedIds(store.catalogue(), rooms.project())
+                        .isEmpty()) {
+            return OptionalLong.of(0);
+        }
+        long found = forEach(_ -> {}, goesOn);
+        return found < 0 ? OptionalLong.empty() : OptionalLong.of(countMax - found);
+    }
+
+    /**
+     * Returns how many it has read, or -1 if {@code goesOn} has ended the reading.
+     *
+     * @throws SynapException RECORDS_EXPIRED
+     */
+    <E extends Exception> long forEach(Reader<E> reader, BooleanSupplier goesOn) throws E {
+        RoomInfo room;
+        EventPage<byte[]> page;
+        // What the retention removes between these two calls is no loss: the export starts after that.
+        int starts = 0;
+        do {
+            room = rooms.rooms().info(rooms.records());
+            page = page(room.firstOffset());
+        } while (++starts < STARTS_MAX
+                && room.length() > 0
+                && (page.events().isEmpty() || page.events().getFirst().offset() != room.firstOffset()));
+        // Offsets jump after a crash, so only the number of events tells whether one is missing.
+        long events = 0;
+        long count = 0;
+        while (goesOn.getAsBoolean()) {
+            for (RoomEvent<byte[]> event : page.events()) {
+                if (event.offset() < room.nextOffset()) {
+                    events++;
+                    count += read(event, countMax - count, reader);
+                }
+            }
+            if (!page.more() || page.nextOffset().orElseThrow() >= room.nextOffset()) {
+                if (events != room.length()
+                        || rooms.rooms().info(rooms.records()).epoch() != room.epoch()) {
+                    throw removed();
+                }
+                return count;
+            }
+            page = page(page.nextOffset().orElseThrow());
+        }
+        return -1;
+    }
+
+    static SynapException removed() {
+        return new SynapException(
+                ErrorCode.RECORDS_EXPIRED,
+                "records were removed during the export, by the retention or with their file; export again");
+    }
+
+    private EventPage<byte[]> page(long offset) {
+        return rooms.rooms()
+                .read(rooms.records(), ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS));
+    }
+
+    private <E extends Exception> long read(RoomEvent<byte[]> event, long wanted, Reader<E> reader) throws E {
+        long count = 0;
+        if (wanted > 0 && ProjectRooms.receivedMillis(event) <= receivedMillisMax) {
+            for (Found record : query.matching(event)) {
+                if (count < wanted && text.test(record)) {
+                    reader.read(record);
+                    count++;
+                }
+            }
+        }
+        return count;
+    }
+}

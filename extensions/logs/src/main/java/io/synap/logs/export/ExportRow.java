@@ -1,0 +1,45 @@
+package io.synap.logs.export;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.LongNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.synap.logs.query.records.LogRecordQuery;
+
+/** A row of a table. Confined to one thread. */
+interface ExportRow {
+    static ExportRow of(JsonNode json) {
+        return () -> json;
+    }
+
+    JsonNode json();
+
+    default JsonNode field(String name) {
+        return json().path(name);
+    }
+
+    /** It gives the usual fields without its JSON, which takes a fifth of the time of an export to CSV. */
+    record OfRecord(LogRecordQuery.Found record, SourceNameLookup names) implements ExportRow {
+        @Override
+        public JsonNode json() {
+            return names.addTo(LogRecordQuery.json(record));
+        }
+
+        @Override
+        public JsonNode field(String name) {
+            return switch (name) {
+                case "time_ms" -> LongNode.valueOf(record.timeMillis());
+                case "level" -> TextNode.valueOf(record.entry().level().text());
+                case "source_name" -> TextNode.valueOf(names.of(record.source()));
+                case "logger" -> TextNode.valueOf(record.entry().logger());
+                case "thread" -> TextNode.valueOf(record.entry().thread());
+                case "message" -> TextNode.valueOf(record.entry().message());
+                case "trace_id" -> TextNode.valueOf(record.entry().traceId());
+                case "pattern_id" -> TextNode.valueOf(record.patternId());
+                case "body" -> TextNode.valueOf(record.entry().body());
+                case "attributes" -> LogRecordQuery.attributes(record);
+                case "id" -> TextNode.valueOf(record.id());
+                default -> json().path(name);
+            };
+        }
+    }
+}

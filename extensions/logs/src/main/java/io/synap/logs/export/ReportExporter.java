@@ -1,0 +1,185 @@
+package io.synap.logs.export;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.analysis.classify.ErrorCategory;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
+import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.store.LogProjectDefinition;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/**
+ * Writes the report of an analysis. HTML, JSON and the tables show the same document, which is redacted as a whole. It checks no
+ * permission. Thread-safe; its methods wait.
+ */
+public final class ReportExporter {
+    /** The Content-Security-Policy that the HTML has in a meta element. */
+    public static final String POLICY = AnalysisHtmlReport.POLICY;
+
+    private static final int SUGGESTIONS_MAX = 2;
+    private static final Duration COUNTING_MAX = Duration.ofSeconds(2);
+
+    /**
+     * @param redacted whether secrets and personal data are replaced
+     * @param shared for people without access to the project: it has only public entries of the knowledge base
+     */
+    public record Options(boolean redacted, boolean shared) {}
+
+    private final LogProjectStore store;
+    private final KnowledgeSuggester knowledge;
+
+    public ReportExporter(LogProjectStore store, KnowledgeSuggester knowledge) {
+        this.store = store;
+        this.knowledge = knowledge;
+    }
+
+    /**
+     * @param format HTML or JSON
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND, INVALID_ARGUMENT; before it writes
+     */
+    public void write(String project, String id, ExportFormat format, Options options, OutputStream out)
+            throws IOException {
+        write(CompletedAnalysis.read(store, project, id), format, options, out);
+    }
+
+    void write(CompletedAnalysis analysis, ExportFormat format, Options options, OutputStream out) throws IOException {
+        ObjectNode whole = document(analysis, options.shared()).put("redacted", options.redacted());
+        if (!options.shared() && analysis.room().isEmpty()) {
+            FilteredRecordScan.Progress inTime = FilteredRecordScan.Progress.within(COUNTING_MAX);
+            OptionalLong missing = ExportRecordReader.of(store, analysis).missing(() -> inTime.goesOn(0));
+            whole.put("records_missing", missing.isEmpty() ? null : missing.getAsLong());
+        }
+        JsonNode document = options.redacted() ? TextRedactor.of(store).apply(whole) : whole;
+        out.write(
+                switch (format) {
+                    case HTML ->
+                        new AnalysisHtmlReport(
+                                        document,
+                                        analysis.report(),
+                                        project(analysis).timeZone())
+                                .html()
+                                .getBytes(StandardCharsets.UTF_8);
+                    case JSON -> SnakeCaseJson.write(document);
+                    case CSV, JSONL -> throw ExtensionRequest.invalid("a whole report is HTML or JSON");
+                });
+    }
+
+    /** The rows of each table but that of the records. */
+    List<JsonNode> rows(CompletedAnalysis analysis, ExportTable table) {
+        JsonNode result = result(analysis, new SourceNameLookup(store.catalogue(), analysis.project()));
+        Stream<JsonNode> rows = switch (table) {
+            case RECORDS -> throw new IllegalArgumentException("records are no part of a report");
+            case PATTERNS -> patterns(analysis, result.path("patterns"));
+            case SUGGESTIONS -> suggestions(analysis, false).valueStream();
+            case LEVELS -> counts("level", analysis.report().summary().levels());
+            case CLASSES -> counts("category", analysis.report().summary().classes());
+            case ANOMALIES, CORRELATIONS, BOTTLENECKS, TIMELINE ->
+                result.path(table.text()).valueStream();
+        };
+        return rows.toList();
+    }
+
+    private static Stream<JsonNode> counts(String field, Map<String, Long> counts) {
+        return counts.entrySet().stream()
+                .map(each -> SnakeCaseJson.MAPPER
+                        .createObjectNode()
+                        .put(field, each.getKey())
+                        .put("count", each.getValue()));
+    }
+
+    /** All that the analysis has kept; only those of its result have all fields. */
+    private Stream<JsonNode> patterns(CompletedAnalysis analysis, JsonNode top) {
+        Map<String, JsonNode> all = new LinkedHashMap<>();
+        analysis.inventory(store)
+                .patterns()
+                .forEach(each -> all.put(
+                        each.id(),
+                        SnakeCaseJson.MAPPER
+                                .createObjectNode()
+                                .put("pattern_id", each.id())
+                                .put("template", each.template())
+                                .put("count", each.count())
+                                .put("category", each.category())));
+        top.forEach(each -> all.put(each.path("pattern_id").asText(), each));
+        return all.values().stream();
+    }
+
+    private LogProjectDefinition project(CompletedAnalysis analysis) {
+        return store.catalogue().project(analysis.project());
+    }
+
+    private ObjectNode document(CompletedAnalysis analysis, boolean isShared) {
+        SourceNameLookup names = new SourceNameLookup(store.catalogue(), analysis.project());
+        LogProjectDefinition project = project(analysis);
+        ObjectNode json = SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", analysis.id())
+                .put("project", project.id())
+                .put("project_name", project.name())
+                .put("name", analysis.name())
+                .put("kind", analysis.kind())
+                .put("file", analysis.file().isEmpty() ? null : analysis.file())
+                .put("file_name", analysis.file().isEmpty() ? null : names.of(analysis.file()))
+                .put("room", analysis.room().isEmpty() ? null : analysis.room())
+                .put(
+                        "source_name",
+                        analysis.filters().has("source")
+                                ? names.of(analysis.filters().get("source").asText())
+                                : null)
+                .put("created_ms", analysis.createdMs())
+                .put("ended_ms", analysis.endedMs())
+                .put("exported_ms", store.clock().millis())
+                .putNull("records_missing");
+        json.set("filters", analysis.filters());
+        json.set("result", result(analysis, names));
+        return json.set("suggestions", suggestions(analysis, isShared));
+    }
+
+    private static JsonNode result(CompletedAnalysis analysis, SourceNameLookup names) {
+        JsonNode result = SnakeCaseJson.MAPPER.valueToTree(analysis.report());
+        for (JsonNode each : result.path("anomalies")) {
+            names.addTo((ObjectNode) each);
+        }
+        for (JsonNode each : result.path("correlations")) {
+            Stream.of("first", "second").forEach(party -> names.addTo(each.withObjectProperty(party)));
+        }
+        return result;
+    }
+
+    /** For the patterns that report errors. */
+    private ArrayNode suggestions(CompletedAnalysis analysis, boolean isShared) {
+        ArrayNode all = SnakeCaseJson.MAPPER.createArrayNode();
+        for (AnalysisReport.TopPattern pattern : analysis.report().patterns()) {
+            if (pattern.category() == ErrorCategory.NONE) {
+                continue;
+            }
+            List<KnowledgeSuggester.Suggestion> found = isShared
+                    ? knowledge.suggestPublic(
+                            analysis.project(), pattern.patternId(), pattern.example(), SUGGESTIONS_MAX)
+                    : knowledge.suggest(analysis.project(), pattern.patternId(), pattern.example(), SUGGESTIONS_MAX);
+            for (KnowledgeSuggester.Suggestion each : found) {
+                ObjectNode entry = SnakeCaseJson.MAPPER.valueToTree(each);
+                all.add(entry.retain("title", "cause", "solution", "links", "score")
+                        .put("pattern_id", pattern.patternId())
+                        .put("template", pattern.template()));
+            }
+        }
+        return all;
+    }
+}

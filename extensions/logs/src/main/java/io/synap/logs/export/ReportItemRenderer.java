@@ -1,0 +1,162 @@
+package io.synap.logs.export;
+
+import static io.synap.extension.text.HtmlBuilder.text;
+import static io.synap.logs.export.ReportValueFormat.capital;
+import static io.synap.logs.export.ReportValueFormat.count;
+import static io.synap.logs.export.ReportValueFormat.duration;
+import static io.synap.logs.export.ReportValueFormat.percent;
+
+import io.synap.extension.text.HtmlBuilder;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.analysis.report.AnalysisReport;
+import java.util.List;
+
+/**
+ * Renders the list items of a {@link AnalysisHtmlReport}: patterns, problems with their suggestions, and findings. Confined to one
+ * thread.
+ */
+record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport report, ReportValueFormat figures) {
+    void pattern(JsonNode pattern, long most, String kind) {
+        long count = pattern.path("count").asLong();
+        row(pattern, count(count), count / (double) report.summary().records(), count / (double) most, kind);
+    }
+
+    /** A template beside its figure, its share and its bar. */
+    private void row(JsonNode item, String figure, double share, double length, String kind) {
+        html.add("<div class=\"row\">").code(text(item, "template"));
+        html.add("<div class=\"amount\"><b>{}</b> <span>{}</span>", figure, percent(share));
+        SvgCharts.bar(html, length, kind);
+        html.add("</div></div>");
+    }
+
+    void problem(JsonNode pattern, long most) {
+        String severity = text(pattern, "severity");
+        pattern(pattern, most, text(pattern, "category"));
+        html.add(
+                "<p class=\"facts\"><span class=\"badge {}\">{} severity</span><span>{}</span><span>{}</span></p>",
+                severity,
+                capital(severity),
+                capital(text(pattern, "category")),
+                figures.span(
+                        pattern.path("first_ms").asLong(),
+                        pattern.path("last_ms").asLong()));
+        if (!text(pattern, "example").equals(text(pattern, "template"))) {
+            html.add("<p class=\"example\">Example: ")
+                    .code(text(pattern, "example"))
+                    .add("</p>");
+        }
+        for (JsonNode each : document.path("suggestions")) {
+            if (each.path("pattern_id").equals(pattern.path("pattern_id"))) {
+                suggestion(each);
+            }
+        }
+    }
+
+    private void suggestion(JsonNode entry) {
+        html.add(
+                "<div class=\"advice\"><p class=\"brand\">From the knowledge base · match {}</p><h3"
+                        + " dir=\"auto\">{}</h3>",
+                percent(Math.round(entry.path("score").asDouble() * 100) / 100.0),
+                text(entry, "title"));
+        for (String part : List.of("cause", "solution")) {
+            if (!text(entry, part).isEmpty()) {
+                html.add("<p><b>{}.</b> <bdi>{}</bdi></p>", capital(part), text(entry, part));
+            }
+        }
+        for (JsonNode link : entry.path("links")) {
+            if (link.asText().matches("https?://\\S+")) {
+                html.add("<p><a href=\"{}\" rel=\"noreferrer nofollow\">{}</a></p>", link.asText(), link.asText());
+            }
+        }
+        html.add("</div>");
+    }
+
+    void anomaly(JsonNode anomaly) {
+        boolean isMore =
+                anomaly.path("observed").asDouble() > anomaly.path("expected").asDouble();
+        String title = switch (text(anomaly, "kind")) {
+            case "new_pattern" -> "First appearance";
+            case "frequency" -> isMore ? "More records than usual" : "Fewer records than usual";
+            case "silence" -> "Silence";
+            default -> "Unusual " + text(anomaly, "kind");
+        };
+        html.add("<h3>{}</h3><p class=\"facts\">", title);
+        level(anomaly);
+        html.add(
+                "<span>{}</span>",
+                figures.span(
+                        anomaly.path("from_ms").asLong(), anomaly.path("to_ms").asLong()));
+        for (String field : List.of("source_name", "session")) {
+            if (anomaly.hasNonNull(field) && !text(anomaly, field).equals(text(document, "file_name"))) {
+                html.add("<bdi>{}</bdi>", text(anomaly, field));
+            }
+        }
+        html.add("</p>");
+        if (anomaly.hasNonNull("template")) {
+            html.code(text(anomaly, "template"));
+        }
+        html.add("<p>{}</p>", text(anomaly, "explanation"));
+    }
+
+    private void level(JsonNode item) {
+        if (item.hasNonNull("template") && LogEntryLevel.of(text(item, "level")) != LogEntryLevel.UNKNOWN) {
+            html.add("<span class=\"badge {}\">{}</span>", text(item, "level"), capital(text(item, "level")));
+        }
+    }
+
+    void correlation(JsonNode correlation) {
+        boolean isOrdered = text(correlation, "direction").equals("first_leads");
+        party(correlation.path("first"));
+        html.add(
+                "<p class=\"link\">{}</p>",
+                isOrdered
+                        ? "is followed after about "
+                                + duration(correlation.path("lag_ms").asDouble()) + " by"
+                        : "occurs together with");
+        party(correlation.path("second"));
+        html.add("<p>{}</p>", text(correlation, "explanation"));
+    }
+
+    private void party(JsonNode party) {
+        html.code(text(party, party.hasNonNull("template") ? "template" : "source_name"));
+    }
+
+    void bottleneck(JsonNode series) {
+        double share = series.path("share").asDouble();
+        double total = series.path("total_ms").asDouble();
+        row(
+                series,
+                duration(total),
+                share,
+                total / Math.max(1, report.bottlenecks().getFirst().totalMs()),
+                "info");
+        html.add("<p class=\"facts\">");
+        String direction = text(series.path("trend"), "direction");
+        if (direction.equals("rising") || direction.equals("falling")) {
+            html.add(
+                    "<span class=\"badge {}\">{} ×{}</span>",
+                    direction.equals("rising") ? "warn" : "info",
+                    capital(direction),
+                    ReportValueFormat.digits(series.at("/trend/factor").asDouble()));
+        }
+        if (!text(series, "name").equals("message")) {
+            html.add("<bdi>{}</bdi>", text(series, "name"));
+        }
+        html.add("<span>{}</span>", count(series.path("count").asLong(), "time"));
+        for (String figure : List.of("p50", "p95", "p99", "max")) {
+            html.add(
+                    "<span>{} <b>{}</b></span>",
+                    figure.replace("p50", "median"),
+                    duration(series.path(figure + "_ms").asDouble()));
+        }
+        html.add("</p>");
+        for (JsonNode change : series.path("change_points")) {
+            html.add(
+                    "<p>The typical duration went from {} to {} on {}.</p>",
+                    duration(change.path("before_ms").asDouble()),
+                    duration(change.path("after_ms").asDouble()),
+                    figures.time(change.path("time_ms").asLong()));
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.synap.logs.export.share;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.SnakeCaseJson;
+import java.util.Locale;
+
+/**
+ * A share link as it is stored. Immutable.
+ *
+ * @param passwordHash empty if it needs no password
+ * @param maxViews 0 for no limit
+ * @param viewedMs the time of the last view; 0 for none
+ * @param revokedMs 0 if it is not revoked
+ */
+record ShareLink(
+        String id,
+        String project,
+        String analysisId,
+        String name,
+        String tokenHash,
+        String passwordHash,
+        boolean redacted,
+        String createdBy,
+        long createdMs,
+        long expiresMs,
+        long maxViews,
+        long views,
+        long viewedMs,
+        long revokedMs) {
+    enum Status {
+        ACTIVE,
+        EXPIRED,
+        USED_UP,
+        REVOKED;
+
+        String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    Status status(long now) {
+        if (revokedMs != 0) {
+            return Status.REVOKED;
+        }
+        if (isUsedUp()) {
+            return Status.USED_UP;
+        }
+        return now < expiresMs ? Status.ACTIVE : Status.EXPIRED;
+    }
+
+    private boolean isUsedUp() {
+        return maxViews != 0 && views >= maxViews;
+    }
+
+    /** When it has ended, or will end at the latest. */
+    long endMs() {
+        return Math.min(expiresMs, isUsedUp() ? viewedMs : revokedMs == 0 ? expiresMs : revokedMs);
+    }
+
+    boolean hasPassword() {
+        return !passwordHash.isEmpty();
+    }
+
+    ShareLink viewed(long now) {
+        return with(views + 1, now, revokedMs);
+    }
+
+    ShareLink revoked(long now) {
+        return with(views, viewedMs, revokedMs == 0 ? now : revokedMs);
+    }
+
+    private ShareLink with(long count, long viewed, long revoked) {
+        return new ShareLink(
+                id,
+                project,
+                analysisId,
+                name,
+                tokenHash,
+                passwordHash,
+                redacted,
+                createdBy,
+                createdMs,
+                expiresMs,
+                maxViews,
+                count,
+                viewed,
+                revoked);
+    }
+
+    /** For the users of its project. It has no hashes. */
+    ObjectNode json(long now) {
+        return SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", id)
+                .put("project", project)
+                .put("analysis_id", analysisId)
+                .put("name", name)
+                .put("status", status(now).text())
+                .put("has_password", hasPassword())
+                .put("redact", redacted)
+                .put("views", views)
+                .put("max_views", maxViews == 0 ? null : maxViews)
+                .put("created_by", createdBy)
+                .put("created_ms", createdMs)
+                .put("expires_ms", expiresMs)
+                .put("viewed_ms", viewedMs == 0 ? null : viewedMs)
+                .put("revoked_ms", revokedMs == 0 ? null : revokedMs);
+    }
+}

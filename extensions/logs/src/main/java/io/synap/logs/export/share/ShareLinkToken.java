@@ -1,0 +1,49 @@
+package io.synap.logs.export.share;
+
+import io.synap.extension.text.Sha256;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+
+/**
+ * The secret in the path of a link. Only its hash is stored. The id of the link is the start of that hash, so neither an id nor
+ * the time of a search for it tells anything about a token. Immutable.
+ */
+final class ShareLinkToken {
+    private static final int RANDOM_BYTES = 24;
+    private static final int ID_CHARS = 16;
+
+    private final String text;
+    private final String hash;
+
+    ShareLinkToken(String text) {
+        this.text = text;
+        this.hash = Sha256.hex(text);
+    }
+
+    /** In hexadecimal, because chat programs take - and _ for markup or for the end of an address. */
+    static ShareLinkToken random() {
+        byte[] bytes = new byte[RANDOM_BYTES];
+        new SecureRandom().nextBytes(bytes);
+        return new ShareLinkToken(HexFormat.of().formatHex(bytes));
+    }
+
+    String path() {
+        return "/shared/" + text;
+    }
+
+    String hash() {
+        return hash;
+    }
+
+    String id() {
+        return hash.substring(0, ID_CHARS);
+    }
+
+    /** Compares in constant time. */
+    boolean opens(ShareLink link) {
+        return MessageDigest.isEqual(
+                hash.getBytes(StandardCharsets.UTF_8), link.tokenHash().getBytes(StandardCharsets.UTF_8));
+    }
+}

@@ -1,0 +1,226 @@
+package io.synap.logs.ingest;
+
+import io.synap.logs.parse.CharScanner;
+import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.MultilineDetector;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.IngestProblem;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogSourceDefinition;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.RawLineBatch;
+import io.synap.client.room.NewEvent;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Collects the lines of one source into compressed batches, and appends these to the input of a project. Every protocol
+ * uses it, so it applies the limits for a line. Confined to one thread at a time, which may wait.
+ */
+public final class LogIngester {
+    /** With their names. */
+    public static final int ATTRIBUTE_CHARS_MAX = 32 << 10;
+
+    public static final int ATTRIBUTES_MAX = 128;
+
+    /** A stream has the names of its labels. */
+    private static final int STREAM_CHARS_MAX = 8 << 10;
+    /** One command appends them. */
+    private static final int BATCHES_MAX = 1000;
+
+    /** The commits of other projects free capacity too. */
+    private static final Duration RECHECK = Duration.ofMillis(200);
+
+    private static final Set<String> FILE_PROTOCOLS = Set.of("upload", "file");
+
+    private final LogProjectStore store;
+    private final ProjectRooms rooms;
+    private final ZoneId zone;
+    private final String source;
+    private final String protocol;
+    private final MultilineDetector entries = new MultilineDetector();
+    private final List<NewEvent<byte[]>> batches = new ArrayList<>();
+    private final List<RawLogLine> lines = new ArrayList<>();
+    private final Map<IngestProblem, Long> problems = new EnumMap<>(IngestProblem.class);
+    private final Map<IngestProblem, Long> counted = new EnumMap<>(IngestProblem.class);
+    private long chars;
+    private long pendingBytes;
+    private long pendingLines;
+    private long lastOffset = -1;
+
+    /**
+     * @param source the id of the source or the file
+     * @param protocol for the metrics
+     * @throws SynapException PROJECT_NOT_FOUND; SOURCE_REFUSED for a source of the type push that is stopped or deleted
+     */
+    public LogIngester(LogProjectStore store, String project, String source, String protocol) {
+        this.store = store;
+        this.zone = ZoneId.of(store.catalogue().project(project).timeZone());
+        this.rooms = new ProjectRooms(store.client(), project);
+        this.source = source;
+        this.protocol = protocol;
+        if (store.catalogue()
+                .find(LogSourceDefinition.KIND, project, source)
+                .filter(found -> found.type().equals(LogSourceDefinition.PUSH) && !found.enabled())
+                .isPresent()) {
+            throw new SynapException(ErrorCode.SOURCE_REFUSED, "the source '" + source + "' is stopped or deleted");
+        }
+    }
+
+    /** @throws SynapException BODY_TOO_LARGE if too many lines are added without a commit */
+    public void add(RawLogLine received) {
+        RawLogLine line = limited(received);
+        boolean continues = entries.continues(line.text()) && !line.whole();
+        if (RawLineBatch.isFull(lines.size(), chars, continues)) {
+            endBatch("", false);
+        }
+        lines.add(line);
+        pendingLines++;
+        chars += line.text().length() + line.stream().length() + chars(line.attributes());
+    }
+
+    /** Counts lines that were cut or lost before they came here. */
+    public void count(IngestProblem problem, long count) {
+        if (count > 0) {
+            problems.merge(problem, count, Long::sum);
+            counted.merge(problem, count, Long::sum);
+            store.counters().problem(problem, count);
+        }
+    }
+
+    /** How many lines have had this problem so far. */
+    public long counted(IngestProblem problem) {
+        return counted.getOrDefault(problem, 0L);
+    }
+
+    /** The size of the batches that are complete and not appended. */
+    public long pendingBytes() {
+        return pendingBytes;
+    }
+
+    /** How many lines were added since the last commit. */
+    public long pendingLines() {
+        return pendingLines;
+    }
+
+    /** How many batches are complete and not appended. */
+    public int pendingBatches() {
+        return batches.size();
+    }
+
+    /** Whether the worker is so far behind that nothing should be appended. */
+    public boolean isBacklogFull() {
+        boolean isFull = rooms.backlog().bytes() > store.settings().backlogBytesMax()
+                || store.capacity().freeBytes(rooms.input()) <= 0;
+        if (isFull) {
+            store.counters().throttled.increment();
+        }
+        return isFull;
+    }
+
+    /**
+     * Waits while the backlog is full.
+     *
+     * @throws SynapException TOO_MANY_REQUESTS if it is still full after this time, which can be zero
+     */
+    public void requireCapacity(Duration wait) {
+        long deadline = System.nanoTime() + wait.toNanos();
+        while (isBacklogFull()) {
+            Duration left = Duration.ofNanos(deadline - System.nanoTime());
+            if (!left.isPositive()) {
+                throw new SynapException(
+                        ErrorCode.TOO_MANY_REQUESTS,
+                        "the project has more unprocessed lines than logs.backlog_bytes_max or its share of"
+                                + " logs.stored_bytes_max allows; retry later");
+            }
+            long first = rooms.backlog().firstOffset();
+            var _ = rooms.awaitCheckpoint(
+                    each -> each.inputOffset() > first, left.compareTo(RECHECK) < 0 ? left : RECHECK);
+        }
+    }
+
+    /** Appends the complete batches without waiting for the disk. A {@link #commit} must follow before they count as accepted. */
+    public void flush() {
+        append(false);
+    }
+
+    /**
+     * Appends all lines atomically, and returns when they are on disk. After a failure they are still pending.
+     *
+     * @param position where the source continues after these lines; empty if it has none
+     * @param last whether the source has ended
+     * @return the offset in the input of the last batch so far; -1 if there is none
+     */
+    public long commit(String position, boolean last) {
+        if (last || !lines.isEmpty() || !problems.isEmpty() || !position.isEmpty()) {
+            endBatch(position, last);
+        }
+        append(true);
+        store.counters().received(protocol, pendingLines);
+        pendingLines = 0;
+        return lastOffset;
+    }
+
+    private void append(boolean durable) {
+        if (!batches.isEmpty()) {
+            lastOffset = rooms.append(batches, durable);
+            batches.clear();
+            pendingBytes = 0;
+        }
+    }
+
+    private void endBatch(String position, boolean last) {
+        if (batches.size() == BATCHES_MAX) {
+            throw new SynapException(ErrorCode.BODY_TOO_LARGE, "the request has too many lines; send fewer at a time");
+        }
+        batches.add(new RawLineBatch(source, zone, position, last, FILE_PROTOCOLS.contains(protocol), problems, lines)
+                .toEvent());
+        pendingBytes += batches.getLast().data().length;
+        lines.clear();
+        problems.clear();
+        chars = 0;
+    }
+
+    private RawLogLine limited(RawLogLine line) {
+        Map<String, String> attributes = line.attributes();
+        if (line.text().length() <= LogLineReader.LINE_BYTES_MAX
+                && line.stream().length() <= STREAM_CHARS_MAX
+                && attributes.size() <= ATTRIBUTES_MAX
+                && chars(attributes) <= ATTRIBUTE_CHARS_MAX) {
+            return line;
+        }
+        Map<String, String> kept = new LinkedHashMap<>();
+        long room = ATTRIBUTE_CHARS_MAX;
+        for (Map.Entry<String, String> each : attributes.entrySet()) {
+            long left = room - each.getKey().length();
+            if (left > 0 && kept.size() < ATTRIBUTES_MAX) {
+                // A long value leaves capacity for those after it.
+                String value = CharScanner.cut(each.getValue(), (int) (left + 1) / 2);
+                kept.put(each.getKey(), value);
+                room = left - value.length();
+            }
+        }
+        String text = CharScanner.cut(line.text(), LogLineReader.LINE_BYTES_MAX);
+        String stream = CharScanner.cut(line.stream(), STREAM_CHARS_MAX);
+        count(
+                IngestProblem.CUT,
+                text.equals(line.text()) && stream.equals(line.stream()) && kept.equals(attributes) ? 0 : 1);
+        return new RawLogLine(text, stream, line.timeNanos(), kept, line.whole());
+    }
+
+    private static long chars(Map<String, String> attributes) {
+        long chars = 0;
+        for (Map.Entry<String, String> each : attributes.entrySet()) {
+            chars += each.getKey().length() + each.getValue().length();
+        }
+        return chars;
+    }
+}

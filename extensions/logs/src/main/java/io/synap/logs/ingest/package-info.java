@@ -1,0 +1,5 @@
+/** Appends lines to the input of a project. */
+@NullMarked
+package io.synap.logs.ingest;
+
+import org.jspecify.annotations.NullMarked;

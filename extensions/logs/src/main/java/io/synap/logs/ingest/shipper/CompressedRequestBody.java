@@ -1,0 +1,121 @@
+package io.synap.logs.ingest.shipper;
+
+import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Locale;
+import java.util.function.LongConsumer;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.InflaterInputStream;
+
+/**
+ * A body that may be compressed. It is decompressed once without keeping the result, so that one that expands too far is
+ * refused before it takes any heap. Confined to one thread.
+ */
+public final class CompressedRequestBody {
+    private static final int CHUNK_BYTES = 16 << 10;
+
+    private final byte[] sent;
+    private final boolean isZlib;
+    private final long bytesMax;
+    private final LongConsumer heap;
+    private final int size;
+
+    /**
+     * @param encoding the Content-Encoding; gzip is also recognized without it
+     * @param heap is told the size of each array before it is allocated
+     * @throws SynapException UNSUPPORTED_MEDIA_TYPE, MALFORMED, BODY_TOO_LARGE
+     */
+    CompressedRequestBody(byte[] sent, String encoding, long bytesMax, LongConsumer heap) {
+        this.sent = sent;
+        this.bytesMax = Math.min(bytesMax, Integer.MAX_VALUE / 2);
+        this.heap = heap;
+        this.isZlib = switch (encoding.strip().toLowerCase(Locale.ROOT)) {
+            // Snappy is a part of Loki's protobuf, and some clients name it here.
+            case "", "identity", "snappy" -> false;
+            case "deflate" -> true;
+            case "gzip", "x-gzip" -> {
+                if (sent.length > 0 && !isGzip(sent)) {
+                    throw malformed("the Content-Encoding is gzip, but the body is not");
+                }
+                yield false;
+            }
+            default ->
+                throw new SynapException(
+                        ErrorCode.UNSUPPORTED_MEDIA_TYPE, "the Content-Encoding must be gzip or deflate");
+        };
+        this.size = isCompressed() ? measure() : checked(sent.length);
+    }
+
+    private static boolean isGzip(byte[] bytes) {
+        return bytes.length > 1 && bytes[0] == 0x1f && bytes[1] == (byte) 0x8b;
+    }
+
+    private boolean isCompressed() {
+        return isZlib || isGzip(sent);
+    }
+
+    private int measure() {
+        byte[] chunk = new byte[CHUNK_BYTES];
+        try (InputStream in = open()) {
+            int total = in.readNBytes(chunk, 0, 2);
+            // A reader of lines would decompress it again, without a limit.
+            if (isGzip(chunk)) {
+                throw malformed("the body is compressed twice");
+            }
+            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
+                total = checked(total + count);
+            }
+            return total;
+        } catch (IOException damaged) {
+            // An EOFException can lack a message.
+            String reason = damaged instanceof EOFException ? "it is incomplete" : damaged.getMessage();
+            throw malformed("the body cannot be decompressed: " + reason);
+        }
+    }
+
+    /** @throws SynapException BODY_TOO_LARGE if the content must not have this length */
+    int checked(long length) {
+        if (length > bytesMax) {
+            throw new SynapException(
+                    ErrorCode.BODY_TOO_LARGE,
+                    "the body has more than " + bytesMax + " bytes when it is decompressed (logs.request_bytes_max)");
+        }
+        return (int) length;
+    }
+
+    /** The content, as a stream that must be closed. */
+    InputStream open() throws IOException {
+        InputStream in = new ByteArrayInputStream(sent);
+        return isGzip(sent) ? new GZIPInputStream(in, CHUNK_BYTES) : isZlib ? new InflaterInputStream(in) : in;
+    }
+
+    /** The start of the content. */
+    byte[] head(int lengthMax) throws IOException {
+        byte[] head = new byte[Math.min(size, lengthMax)];
+        try (InputStream in = open()) {
+            in.readNBytes(head, 0, head.length);
+        }
+        return head;
+    }
+
+    /** The whole content. */
+    public byte[] bytes() throws IOException {
+        if (!isCompressed()) {
+            return sent;
+        }
+        heap.accept(size);
+        return head(size);
+    }
+
+    /** An array for content that is compressed in another way. */
+    byte[] allocate(int length) {
+        heap.accept(length);
+        return new byte[length];
+    }
+}

@@ -1,0 +1,150 @@
+package io.synap.logs.ingest.shipper;
+
+import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Elasticsearch's bulk API: a line with an action, then a line with a document. Each action gets a result. Stateless. */
+final class ElasticsearchBulkProtocol implements IngestProtocol {
+    /** The official clients refuse a server without the second header. */
+    private static final Map<String, String> HEADERS =
+            Map.of("Content-Type", "application/json", "X-Elastic-Product", "Elasticsearch");
+
+    private static final Set<String> ACTIONS = Set.of("index", "create", "update", "delete");
+    private static final String RSYSLOG_TIME = "timereported";
+    /** Clients choose the form of their requests by it. */
+    private static final String VERSION = "8.19.0";
+    /** The buffer of the answer doubles, and is copied twice. */
+    private static final int ANSWER_COPIES = 4;
+
+    private record Action(String name, String index) {}
+
+    @Override
+    public String name() {
+        return "bulk";
+    }
+
+    /** One response to the first requests of clients: the version, the health and the licence. */
+    static ExtensionReply info() {
+        return reply(
+                200,
+                SnakeCaseJson.write(Map.of(
+                        "name", "synap",
+                        "cluster_name", "synap",
+                        "status", "green",
+                        "version", Map.of("number", VERSION, "build_flavor", "default"),
+                        "license", Map.of("status", "active", "type", "basic"))));
+    }
+
+    @Override
+    public ExtensionReply.Bytes receive(
+            ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+        byte[] body = payload.bytes();
+        String index = request.text("index", "");
+        StringBuilder items = new StringBuilder();
+        for (int at = nextLine(body, 0); at < body.length; ) {
+            Action action = action(body, at, index);
+            int document = nextLine(body, LazyJsonValue.lineEnd(body, at));
+            // After a line that is no action, the next action must not be taken for its document.
+            boolean hasDocument = document < body.length
+                    && (action == null
+                            ? action(body, document, index) == null
+                            : !action.name().equals("delete"));
+            String error = ingestBatch.read(() -> line(action, body, hasDocument ? document : -1));
+            String item = "{\"" + (action == null ? "index" : action.name()) + "\":" + result(error) + "}";
+            ingestBatch.take((long) ANSWER_COPIES * item.length());
+            items.append(items.isEmpty() ? "" : ",").append(item);
+            at = hasDocument ? nextLine(body, LazyJsonValue.lineEnd(body, document)) : document;
+        }
+        boolean errors = ingestBatch.commit().rejected() > 0;
+        items.insert(0, "{\"took\":0,\"errors\":" + errors + ",\"items\":[").append("]}");
+        return reply(200, items.toString().getBytes(UTF_8));
+    }
+
+    /** Skips empty lines. */
+    private static int nextLine(byte[] body, int from) {
+        return LazyJsonValue.skipBlanks(body, from, body.length);
+    }
+
+    /** Null if the line is no action. */
+    private static @Nullable Action action(byte[] body, int at, String defaultIndex) {
+        try {
+            LazyJsonValue action = LazyJsonValue.object(body, at, LazyJsonValue.lineEnd(body, at))
+                    .after(null);
+            if (action == null || !ACTIONS.contains(action.name())) {
+                return null;
+            }
+            LazyJsonValue index = action.member("_index");
+            return new Action(action.name(), index == null ? defaultIndex : index.text());
+        } catch (SynapException other) {
+            return null;
+        }
+    }
+
+    /** @param document its position; -1 if the action has none */
+    private static RawLogLine line(@Nullable Action action, byte[] body, int document) {
+        if (action == null) {
+            throw malformed("the line is no action such as {\"index\":{}}");
+        }
+        if (action.name().equals("update") || action.name().equals("delete")) {
+            throw malformed("logs cannot be changed; the action must be index or create");
+        }
+        if (document < 0) {
+            throw malformed("the action has no document");
+        }
+        LazyJsonValue json = LazyJsonValue.object(body, document, LazyJsonValue.lineEnd(body, document));
+        String text = json.text();
+        LogAttributeCollector attributes = new LogAttributeCollector();
+        attributes.put("index", action.index());
+        long timeNanos = text.contains(RSYSLOG_TIME) ? readRsyslog(json, attributes) : 0;
+        return new RawLogLine(text, action.index(), timeNanos, attributes.map(), true);
+    }
+
+    /** Takes the level from rsyslog's default template, and returns its time. In other logs a priority is no level. */
+    private static long readRsyslog(LazyJsonValue json, LogAttributeCollector attributes) {
+        try {
+            LazyJsonValue time = json.member(RSYSLOG_TIME);
+            LazyJsonValue priority = json.member("priority");
+            if (time == null || priority == null) {
+                return 0;
+            }
+            attributes.put("level", priority.text());
+            return EpochNanos.of(time);
+        } catch (SynapException otherTemplate) {
+            return 0;
+        }
+    }
+
+    private static String result(@Nullable String error) {
+        return error == null
+                ? "{\"status\":201}"
+                : new String(failure(400, "illegal_argument_exception", error), UTF_8);
+    }
+
+    /** rsyslog ignores the status: it drops its lines after any JSON, and sends them again after other text. */
+    @Override
+    public ExtensionReply.Bytes refuse(ExtensionRequest request, int status, String code, String message) {
+        return IngestProtocol.isTemporary(status)
+                ? IngestProtocol.super.refuse(request, status, code, message)
+                : reply(status, failure(status, code.toLowerCase(Locale.ROOT), message));
+    }
+
+    private static byte[] failure(int status, String type, String reason) {
+        return SnakeCaseJson.write(Map.of("status", status, "error", Map.of("type", type, "reason", reason)));
+    }
+
+    private static ExtensionReply.Bytes reply(int status, byte[] json) {
+        return new ExtensionReply.Bytes(status, HEADERS, ByteBuffer.wrap(json));
+    }
+}

@@ -1,0 +1,32 @@
+package io.synap.logs.ingest.shipper;
+
+import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
+
+import io.synap.protocol.error.SynapException;
+import java.time.DateTimeException;
+import java.time.Instant;
+
+/** Times as nanoseconds since 1970. Stateless. */
+final class EpochNanos {
+    private static final long PER_SECOND = 1_000_000_000;
+
+    private EpochNanos() {}
+
+    static long of(LazyJsonValue time) {
+        try {
+            String text = time.text();
+            if (text.indexOf(':') < 0) {
+                return time.integer();
+            }
+            Instant instant = Instant.parse(text);
+            return of(instant.getEpochSecond(), instant.getNano());
+        } catch (SynapException | DateTimeException other) {
+            throw malformed("a time must be nanoseconds since 1970, or as in RFC 3339");
+        }
+    }
+
+    /** 0 for a time that has no such number, such as the zero of Go. */
+    static long of(long seconds, long nanos) {
+        return seconds < 0 || seconds >= Long.MAX_VALUE / PER_SECOND ? 0 : seconds * PER_SECOND + nanos;
+    }
+}

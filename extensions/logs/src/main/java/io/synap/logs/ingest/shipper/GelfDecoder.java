@@ -1,0 +1,87 @@
+package io.synap.logs.ingest.shipper;
+
+import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
+
+import io.synap.logs.parse.RawLogLine;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.util.List;
+
+/** Decodes messages of the Graylog Extended Log Format. Stateless. */
+public final class GelfDecoder {
+    /** Of one message over UDP or TCP, after it is decompressed. */
+    public static final int MESSAGE_BYTES_MAX = 1 << 20;
+
+    /** By the severity of syslog. */
+    private static final List<String> LEVELS =
+            List.of("fatal", "fatal", "fatal", "error", "warn", "info", "info", "debug");
+
+    private static final double SECONDS_MAX = Long.MAX_VALUE / 1e9;
+
+    private GelfDecoder() {}
+
+    /**
+     * Decodes a complete message, which can be compressed with gzip or zlib.
+     *
+     * @throws SynapException MALFORMED, BODY_TOO_LARGE
+     */
+    public static RawLogLine decode(byte[] message) {
+        // The header of zlib names its method in the low bits of the first byte.
+        boolean isZlib = message.length > 0 && (message[0] & 0x0f) == 8;
+        try {
+            byte[] json =
+                    new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, bytes -> {}).bytes();
+            return decode(LazyJsonValue.object(json, 0, json.length));
+        } catch (IOException damaged) {
+            throw malformed("the message cannot be decompressed: " + damaged.getMessage());
+        }
+    }
+
+    static RawLogLine decode(LazyJsonValue message) {
+        String summary = "";
+        String full = "";
+        long timeNanos = 0;
+        LogAttributeCollector attributes = new LogAttributeCollector();
+        for (LazyJsonValue each : message.members()) {
+            String text = each.isNull() ? "" : each.text();
+            switch (each.name()) {
+                case "version" -> {}
+                case "short_message" -> summary = text;
+                case "message" -> summary = summary.isEmpty() ? text : summary;
+                case "full_message" -> full = text;
+                case "timestamp" -> timeNanos = text.isEmpty() ? 0 : nanos(each, attributes);
+                case "level" -> attributes.put("level", level(text));
+                case "_logger_name" -> attributes.put("logger", text);
+                case "_thread_name" -> attributes.put("thread", text);
+                default -> attributes.put(each.name().substring(each.name().startsWith("_") ? 1 : 0), text);
+            }
+        }
+        if (summary.isEmpty() && full.isEmpty()) {
+            throw malformed("the message has no short_message");
+        }
+        // The full message usually repeats the short one, before a stack trace.
+        String text = full.isEmpty() ? summary : full.startsWith(summary) ? full : summary + "\n" + full;
+        String stream = attributes.get("host") + " " + attributes.get("container_name");
+        return IngestTextDecoder.line(text, stream.strip(), timeNanos, attributes.map(), false);
+    }
+
+    private static String level(String text) {
+        int severity = text.length() == 1 ? text.charAt(0) - '0' : -1;
+        return severity >= 0 && severity < LEVELS.size() ? LEVELS.get(severity) : text;
+    }
+
+    /** A sender over UDP cannot be told of an error, so what is no time becomes an attribute. */
+    private static long nanos(LazyJsonValue timestamp, LogAttributeCollector attributes) {
+        double seconds;
+        try {
+            seconds = timestamp.fraction();
+        } catch (SynapException noNumber) {
+            seconds = -1;
+        }
+        if (seconds < 0 || seconds >= SECONDS_MAX) {
+            attributes.put("timestamp", timestamp.text());
+            return 0;
+        }
+        return Math.round(seconds * 1e6) * 1000;
+    }
+}

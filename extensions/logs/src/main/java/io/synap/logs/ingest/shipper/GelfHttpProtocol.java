@@ -1,0 +1,53 @@
+package io.synap.logs.ingest.shipper;
+
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.util.List;
+
+/** GELF over HTTP: one message, an array of them, or several with line feeds or zeros between them. Stateless. */
+final class GelfHttpProtocol implements IngestProtocol {
+    @Override
+    public String name() {
+        return "gelf";
+    }
+
+    @Override
+    public ExtensionReply.Bytes receive(
+            ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+        byte[] body = payload.bytes();
+        boolean isOne = isOneValue(body);
+        for (int at = 0; at < body.length; ) {
+            int from = at;
+            int to = isOne ? body.length : LazyJsonValue.lineEnd(body, at);
+            ingestBatch.readGroup(() -> read(body, from, to, ingestBatch));
+            at = to + 1;
+        }
+        LogIngestBatch.Receipt receipt = ingestBatch.commit();
+        return receipt.accepted() == 0 && receipt.rejected() > 0
+                ? refuse(request, 400, "", receipt.explanation())
+                : IngestProtocol.reply(202, "application/json", SnakeCaseJson.write(receipt));
+    }
+
+    /** Such a value can have several lines. */
+    private static boolean isOneValue(byte[] body) {
+        try {
+            int end = LazyJsonValue.first(body, 0, body.length).checked().end();
+            return LazyJsonValue.skipBlanks(body, end, body.length) == body.length;
+        } catch (SynapException invalid) {
+            return false;
+        }
+    }
+
+    private static void read(byte[] body, int from, int to, LogIngestBatch ingestBatch) {
+        for (int at = LazyJsonValue.skipBlanks(body, from, to); at < to; ) {
+            LazyJsonValue value = LazyJsonValue.first(body, at, to);
+            for (LazyJsonValue each : value.isArray() ? value.elements() : List.of(value)) {
+                ingestBatch.read(() -> GelfDecoder.decode(each));
+            }
+            at = LazyJsonValue.skipBlanks(body, value.end(), to);
+        }
+    }
+}

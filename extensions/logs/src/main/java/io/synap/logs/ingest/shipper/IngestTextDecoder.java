@@ -1,0 +1,42 @@
+package io.synap.logs.ingest.shipper;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.Locale;
+import java.util.Map;
+
+/** The rules for texts that all protocols share. Stateless. */
+public final class IngestTextDecoder {
+    /**
+     * Only so many bytes of a text are decoded. They give more characters than a line may have also if each is an escape of
+     * JSON, so the ingester cuts the text and counts that.
+     */
+    public static final int BYTES_MAX = 6 * (LogLineReader.LINE_BYTES_MAX + 4);
+
+    private IngestTextDecoder() {}
+
+    /** Bytes that are not UTF-8 become the replacement character. */
+    static String decode(byte[] bytes, int from, int to) {
+        return new String(bytes, from, Math.min(to - from, BYTES_MAX), UTF_8);
+    }
+
+    /** A text with several lines is a complete entry. Shippers that follow files send a stack trace line by line. */
+    static RawLogLine line(String text, String stream, long timeNanos, Map<String, String> attributes, boolean whole) {
+        int end = text.length() - (text.endsWith("\r\n") ? 2 : text.endsWith("\n") ? 1 : 0);
+        String line = text.substring(0, end);
+        return new RawLogLine(line, stream, Math.max(0, timeNanos), attributes, whole || line.indexOf('\n') >= 0);
+    }
+
+    public static String contentType(ExtensionRequest request) {
+        return request.header("content-type").toLowerCase(Locale.ROOT);
+    }
+
+    static SynapException malformed(String message) {
+        return new SynapException(ErrorCode.MALFORMED, message);
+    }
+}

@@ -1,0 +1,90 @@
+package io.synap.logs.ingest.shipper;
+
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The fields of a protobuf message in JSON, with names in camel case or snake case. Confined to one thread. */
+final class JsonProtobufReader implements ProtobufFieldReader {
+    private final LazyJsonValue object;
+    private @Nullable LazyJsonValue member;
+    private @Nullable LazyJsonValue value;
+    private String name = "";
+
+    JsonProtobufReader(LazyJsonValue object) {
+        this.object = object.asObject();
+    }
+
+    @Override
+    public boolean next() {
+        do {
+            value = member != null && member.isArray() ? member.after(value) : null;
+            while (value == null) {
+                member = object.after(member);
+                if (member == null) {
+                    return false;
+                }
+                name = member.name().replace("_", "");
+                value = member.isArray() ? member.after(null) : member;
+            }
+        } while (value.isNull());
+        return true;
+    }
+
+    @Override
+    public boolean is(int number, String wanted) {
+        return name.equalsIgnoreCase(wanted);
+    }
+
+    @Override
+    public ProtobufFieldReader again() {
+        return new JsonProtobufReader(object);
+    }
+
+    @Override
+    public ProtobufFieldReader message() {
+        return new JsonProtobufReader(value());
+    }
+
+    @Override
+    public String text() {
+        return value().text();
+    }
+
+    @Override
+    public long integer() {
+        return value().integer();
+    }
+
+    @Override
+    public double fraction() {
+        return switch (text()) {
+            case "NaN", "Infinity", "-Infinity" -> Double.parseDouble(text());
+            default -> value().fraction();
+        };
+    }
+
+    @Override
+    public boolean flag() {
+        return text().equals("true");
+    }
+
+    @Override
+    public String constant() {
+        return text();
+    }
+
+    @Override
+    public String hex() {
+        return text().toLowerCase(Locale.ROOT);
+    }
+
+    @Override
+    public String base64() {
+        return text();
+    }
+
+    private LazyJsonValue value() {
+        return Objects.requireNonNull(value);
+    }
+}

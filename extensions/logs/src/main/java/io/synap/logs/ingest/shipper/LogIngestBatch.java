@@ -1,0 +1,117 @@
+package io.synap.logs.ingest.shipper;
+
+import io.synap.logs.ingest.LogIngester;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.IngestProblem;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The lines of one request. They are stored atomically. Confined to one thread. */
+public final class LogIngestBatch {
+    private static final int REASONS_MAX = 10;
+    /** Rejected lines count too: they take no heap, but a small compressed body can have millions. */
+    private static final int LINES_MAX = 250_000;
+    /** In OTLP each line can have a resource and a scope of its own. */
+    private static final int GROUPS_MAX = 2 * LINES_MAX;
+
+    private final LogIngester ingester;
+    private final IngestHeapBudget.Reservation heap;
+    private final List<Reason> reasons = new ArrayList<>();
+    private long rejected;
+    private long groups;
+    private long batchBytes;
+
+    /** @param index of the line in the request, from 0 */
+    public record Reason(long index, String message) {}
+
+    /** @param errors why the first lines were rejected */
+    record Receipt(long accepted, long rejected, long cut, List<Reason> errors) {
+        /** For a protocol that has one message for all errors. */
+        String explanation() {
+            return rejected + " of " + (accepted + rejected) + " lines were rejected; the first has index "
+                    + errors.getFirst().index() + ": " + errors.getFirst().message();
+        }
+    }
+
+    LogIngestBatch(LogIngester ingester, IngestHeapBudget.Reservation heap) {
+        this.ingester = ingester;
+        this.heap = heap;
+    }
+
+    void add(RawLogLine line) {
+        requireRoom();
+        ingester.add(line);
+        if (ingester.pendingBytes() > batchBytes) {
+            // The command that appends the batches copies them.
+            heap.take(2 * (ingester.pendingBytes() - batchBytes));
+            batchBytes = ingester.pendingBytes();
+        }
+    }
+
+    /** Adds a line, or rejects it if the reader throws a {@link SynapException}, and then returns the reason. */
+    @Nullable
+    String read(Supplier<RawLogLine> reader) {
+        RawLogLine line;
+        try {
+            line = reader.get();
+        } catch (SynapException unreadable) {
+            String reason = String.valueOf(unreadable.getMessage());
+            reject(reason);
+            return reason;
+        }
+        add(line);
+        return null;
+    }
+
+    /** Runs a reader of several lines. If it meets something unreadable, the rest of them counts as one rejected line. */
+    void readGroup(Runnable reader) {
+        groups++;
+        requireRoom();
+        try {
+            reader.run();
+        } catch (SynapException failed) {
+            if (failed.code() != ErrorCode.MALFORMED) {
+                throw failed;
+            }
+            reject(String.valueOf(failed.getMessage()));
+        }
+    }
+
+    void reject(String reason) {
+        requireRoom();
+        if (reasons.size() < REASONS_MAX) {
+            reasons.add(new Reason(ingester.pendingLines() + rejected, reason));
+        }
+        rejected++;
+    }
+
+    private void requireRoom() {
+        if (ingester.pendingLines() + rejected == LINES_MAX || groups > GROUPS_MAX) {
+            throw new SynapException(
+                    ErrorCode.BODY_TOO_LARGE,
+                    "the request has too many lines; send at most " + LINES_MAX + " at a time");
+        }
+    }
+
+    /** Counts lines that were cut before they were added. */
+    void cut(long lines) {
+        ingester.count(IngestProblem.CUT, lines);
+    }
+
+    /** Takes heap for the answer. */
+    void take(long bytes) {
+        heap.take(bytes);
+    }
+
+    /** Returns when the lines are on disk. */
+    Receipt commit() {
+        ingester.count(IngestProblem.REJECTED, rejected);
+        Receipt receipt = new Receipt(ingester.pendingLines(), rejected, ingester.counted(IngestProblem.CUT), reasons);
+        ingester.commit("", false);
+        return receipt;
+    }
+}

@@ -1,0 +1,160 @@
+package io.synap.logs.ingest.shipper;
+
+import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
+
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.StreamLabels;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Loki's push API. Like Loki, it stores the good lines of a request with bad ones, and answers 400. Stateless. */
+final class LokiPushProtocol implements IngestProtocol {
+    private static final String QUOTED = "\"((?:[^\"\\\\]|\\\\.)*+)\"";
+    private static final Pattern LABEL = Pattern.compile(
+            "\\s*+(?:" + QUOTED + "|([^\\s=,\"]++))\\s*+=\\s*+" + QUOTED + "\\s*+,?\\s*+", Pattern.DOTALL);
+
+    /** The lines with one set of labels. */
+    private record Stream(String id, LogAttributeCollector labels) {
+        Stream(LogAttributeCollector labels) {
+            this(StreamLabels.stream(labels.fingerprint(), labels.map(), labels.map()), labels);
+        }
+
+        RawLogLine line(String text, long timeNanos, LogAttributeCollector metadata) {
+            metadata.put(StreamLabels.SENT_LEVEL, metadata.get("level"));
+            boolean hidesLabel =
+                    !Collections.disjoint(labels.map().keySet(), metadata.map().keySet());
+            Map<String, String> all = metadata.over(labels);
+            String stream = hidesLabel ? StreamLabels.stream(labels.fingerprint(), labels.map(), all) : id;
+            return IngestTextDecoder.line(text, stream, timeNanos, all, false);
+        }
+    }
+
+    @Override
+    public String name() {
+        return "loki";
+    }
+
+    @Override
+    public ExtensionReply.Bytes receive(
+            ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+        byte[] body = payload.bytes();
+        if (isJson(IngestTextDecoder.contentType(request), body)) {
+            readJson(LazyJsonValue.object(body, 0, body.length), ingestBatch);
+        } else {
+            byte[] message = SnappyDecompressor.decompress(body, payload);
+            for (ProtobufFieldReader push = new BinaryProtobufReader(message, 0, message.length); push.next(); ) {
+                if (push.is(1, "streams")) {
+                    ingestBatch.readGroup(() -> readStream(push.message(), ingestBatch));
+                }
+            }
+        }
+        LogIngestBatch.Receipt receipt = ingestBatch.commit();
+        return receipt.rejected() == 0
+                ? new ExtensionReply.Bytes(204, Map.of(), ByteBuffer.allocate(0))
+                : refuse(request, 400, "", receipt.explanation());
+    }
+
+    /** Snappy can start with a brace, but never with a copy after it, as these bytes would be. */
+    private static boolean isJson(String contentType, byte[] body) {
+        return contentType.contains("json")
+                || (!contentType.contains("protobuf")
+                        && body.length > 1
+                        && body[0] == '{'
+                        && " \n\r\"".indexOf(body[1]) >= 0);
+    }
+
+    private static void readJson(LazyJsonValue push, LogIngestBatch ingestBatch) {
+        LazyJsonValue streams = push.member("streams");
+        if (streams == null) {
+            throw malformed("the body has no streams");
+        }
+        for (LazyJsonValue each : streams.elements()) {
+            ingestBatch.readGroup(() -> readStream(each, ingestBatch));
+        }
+    }
+
+    private static void readStream(LazyJsonValue json, LogIngestBatch ingestBatch) {
+        LazyJsonValue labels = json.member("stream");
+        LazyJsonValue values = json.member("values");
+        if (values == null) {
+            throw malformed("a stream has no values");
+        }
+        Stream stream = new Stream(labels == null ? new LogAttributeCollector() : attributes(labels));
+        for (LazyJsonValue each : values.elements()) {
+            ingestBatch.read(() -> entry(each, stream));
+        }
+    }
+
+    private static RawLogLine entry(LazyJsonValue entry, Stream stream) {
+        LazyJsonValue time = entry.isArray() ? entry.after(null) : null;
+        LazyJsonValue line = time == null ? null : entry.after(time);
+        if (time == null || line == null) {
+            throw malformed("a value must be an array of a time and a line");
+        }
+        LazyJsonValue metadata = entry.after(line);
+        return stream.line(
+                line.text(),
+                EpochNanos.of(time),
+                metadata == null || metadata.isNull() ? new LogAttributeCollector() : attributes(metadata));
+    }
+
+    private static LogAttributeCollector attributes(LazyJsonValue object) {
+        LogAttributeCollector attributes = new LogAttributeCollector();
+        for (LazyJsonValue each : object.members()) {
+            attributes.put(each.name(), each.isNull() ? "" : each.text());
+        }
+        return attributes;
+    }
+
+    private static void readStream(ProtobufFieldReader fields, LogIngestBatch ingestBatch) {
+        Stream stream = new Stream(fields.find(1, "labels") ? labels(fields.text()) : new LogAttributeCollector());
+        for (ProtobufFieldReader entries = fields.again(); entries.next(); ) {
+            if (entries.is(2, "entries")) {
+                ingestBatch.read(() -> entry(entries.message(), stream));
+            }
+        }
+    }
+
+    private static RawLogLine entry(ProtobufFieldReader entry, Stream stream) {
+        String line = "";
+        long timeNanos = 0;
+        LogAttributeCollector metadata = new LogAttributeCollector();
+        while (entry.next()) {
+            if (entry.is(1, "timestamp")) {
+                ProtobufFieldReader seconds = entry.message();
+                ProtobufFieldReader nanos = seconds.again();
+                timeNanos = EpochNanos.of(
+                        seconds.find(1, "seconds") ? seconds.integer() : 0,
+                        nanos.find(2, "nanos") ? nanos.integer() : 0);
+            } else if (entry.is(2, "line")) {
+                line = entry.text();
+            } else if (entry.is(3, "structuredMetadata")) {
+                ProtobufFieldReader name = entry.message();
+                ProtobufFieldReader value = name.again();
+                metadata.put(name.find(1, "name") ? name.text() : "", value.find(2, "value") ? value.text() : "");
+            }
+        }
+        return stream.line(line, timeNanos, metadata);
+    }
+
+    /** Reads {@code {job="api", level="info"}}. Some clients do not escape quotes; what is unreadable is kept as it is. */
+    private static LogAttributeCollector labels(String text) {
+        LogAttributeCollector labels = new LogAttributeCollector();
+        String inner = text.strip();
+        inner = inner.startsWith("{") && inner.endsWith("}") ? inner.substring(1, inner.length() - 1) : inner;
+        Matcher label = LABEL.matcher(inner);
+        int at = 0;
+        for (; label.region(at, inner.length()).lookingAt(); at = label.end()) {
+            String name = label.group(1) == null ? label.group(2) : LazyJsonValue.unescaped(label.group(1));
+            labels.put(name, LazyJsonValue.unescaped(label.group(3)));
+        }
+        labels.put("labels", inner.substring(at).isBlank() ? "" : text);
+        return labels;
+    }
+}

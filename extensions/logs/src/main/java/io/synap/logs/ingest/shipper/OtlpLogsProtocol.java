@@ -1,0 +1,242 @@
+package io.synap.logs.ingest.shipper;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.StreamLabels;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/** The logs of OTLP/HTTP, in protobuf and JSON. A response has the encoding of its request. Stateless. */
+public final class OtlpLogsProtocol implements IngestProtocol {
+    private static final String PROTOBUF = "application/x-protobuf";
+    private static final String JSON = "application/json";
+    private static final String SEVERITY = "SEVERITY_NUMBER_";
+    /** Each has four numbers, from 1 on. */
+    private static final List<String> LEVELS = List.of("trace", "debug", "info", "warn", "error", "fatal");
+    /** The attributes that tell programs apart, and the files that a collector follows. */
+    private static final List<String> STREAM = List.of(
+            "service.name",
+            "service.instance.id",
+            "host.name",
+            "k8s.pod.name",
+            "k8s.container.name",
+            "container.name",
+            "log.file.path",
+            "log.file.name");
+
+    /** The attributes of a resource that become labels of the stream, as in Loki. */
+    private static final Set<String> LABELS = Set.of(
+            "service.name",
+            "service.namespace",
+            "service.instance.id",
+            "deployment.environment",
+            "deployment.environment.name",
+            "cloud.region",
+            "cloud.availability_zone",
+            "k8s.cluster.name",
+            "k8s.namespace.name",
+            "k8s.pod.name",
+            "k8s.container.name",
+            "container.name",
+            "k8s.replicaset.name",
+            "k8s.deployment.name",
+            "k8s.statefulset.name",
+            "k8s.daemonset.name",
+            "k8s.cronjob.name",
+            "k8s.job.name");
+
+    @Override
+    public String name() {
+        return "otlp";
+    }
+
+    @Override
+    public ExtensionReply.Bytes receive(
+            ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+        ProtobufFieldReader export = export(request, payload.bytes());
+        while (export.find(1, "resourceLogs")) {
+            ingestBatch.readGroup(() -> readResource(export.message(), ingestBatch));
+        }
+        LogIngestBatch.Receipt receipt = ingestBatch.commit();
+        String message = receipt.rejected() > 0
+                ? receipt.explanation()
+                : receipt.cut() > 0 ? receipt.cut() + " records were too large, and are stored in part" : "";
+        return answer(request, "rejectedLogRecords", receipt.rejected(), message);
+    }
+
+    /** The message in a body, of logs or of traces. */
+    public static ProtobufFieldReader export(ExtensionRequest request, byte[] body) {
+        if (!isJson(request) && !IngestTextDecoder.contentType(request).contains("protobuf")) {
+            throw new SynapException(
+                    ErrorCode.UNSUPPORTED_MEDIA_TYPE, "the Content-Type must be " + PROTOBUF + " or " + JSON);
+        }
+        return isJson(request)
+                ? new JsonProtobufReader(LazyJsonValue.object(body, 0, body.length))
+                : new BinaryProtobufReader(body, 0, body.length);
+    }
+
+    private static boolean isJson(ExtensionRequest request) {
+        return IngestTextDecoder.contentType(request).contains("json");
+    }
+
+    /** The attributes of the resource of some logs or spans. */
+    public static LogAttributeCollector resource(ProtobufFieldReader group) {
+        LogAttributeCollector resource = new LogAttributeCollector();
+        if (group.find(1, "resource")) {
+            for (ProtobufFieldReader fields = group.message(); fields.find(1, "attributes"); ) {
+                OtlpAnyValue.put(fields.message(), resource);
+            }
+        }
+        return resource;
+    }
+
+    private static void readResource(ProtobufFieldReader logs, LogIngestBatch ingestBatch) {
+        LogAttributeCollector resource = resource(logs);
+        for (ProtobufFieldReader scopes = logs.again(); scopes.find(2, "scopeLogs"); ) {
+            ingestBatch.readGroup(() -> readScope(scopes.message(), resource, ingestBatch));
+        }
+    }
+
+    private static void readScope(
+            ProtobufFieldReader logs, LogAttributeCollector resource, LogIngestBatch ingestBatch) {
+        LogAttributeCollector scope = new LogAttributeCollector();
+        if (logs.find(1, "scope")) {
+            for (ProtobufFieldReader fields = logs.message(); fields.next(); ) {
+                if (fields.is(1, "name")) {
+                    scope.put("logger", fields.text());
+                } else if (fields.is(2, "version")) {
+                    scope.put("otel.scope.version", fields.text());
+                } else if (fields.is(3, "attributes")) {
+                    OtlpAnyValue.put(fields.message(), scope);
+                }
+            }
+        }
+        for (ProtobufFieldReader records = logs.again(); records.find(2, "logRecords"); ) {
+            ingestBatch.read(() -> line(records.message(), scope, resource));
+        }
+    }
+
+    private static RawLogLine line(
+            ProtobufFieldReader record, LogAttributeCollector scope, LogAttributeCollector resource) {
+        String body = "";
+        String severityText = "";
+        long timeNanos = 0;
+        long observedNanos = 0;
+        // The first attributes are kept if there are too many.
+        LogAttributeCollector all = new LogAttributeCollector();
+        LogAttributeCollector own = new LogAttributeCollector();
+        while (record.next()) {
+            if (record.is(1, "timeUnixNano")) {
+                timeNanos = record.integer();
+            } else if (record.is(11, "observedTimeUnixNano")) {
+                observedNanos = record.integer();
+            } else if (record.is(2, "severityNumber")) {
+                all.put("level", level(record.constant()));
+            } else if (record.is(3, "severityText")) {
+                severityText = record.text();
+            } else if (record.is(5, "body")) {
+                body = OtlpAnyValue.text(record.message());
+            } else if (record.is(6, "attributes")) {
+                OtlpAnyValue.put(record.message(), own);
+            } else if (record.is(9, "traceId")) {
+                all.put("trace_id", id(record.hex()));
+            } else if (record.is(10, "spanId")) {
+                all.put("span_id", id(record.hex()));
+            } else if (record.is(12, "eventName")) {
+                all.put("event.name", record.text());
+            }
+        }
+        all.put("level", severityText);
+        // A logging library gives each entry a severity; a collector that follows a file does not.
+        boolean whole = !all.get("level").isEmpty();
+        all.putAll(own);
+        all.putAll(scope);
+        all.putAll(resource);
+        Map<String, String> labels = new HashMap<>(resource.map());
+        labels.keySet().retainAll(LABELS);
+        return IngestTextDecoder.line(
+                body.isEmpty() ? all.get("event.name") : body,
+                StreamLabels.stream(all.fingerprint(STREAM), labels, all.map()),
+                timeNanos == 0 ? observedNanos : timeNanos,
+                all.map(),
+                whole);
+    }
+
+    /** Empty if the severity is not specified. */
+    private static String level(String severity) {
+        if (severity.matches("[1-9]|1[0-9]|2[0-4]")) {
+            return LEVELS.get((Integer.parseInt(severity) - 1) / 4);
+        }
+        String name = severity.replace(SEVERITY, "").toLowerCase(Locale.ROOT);
+        return LEVELS.stream().filter(name::startsWith).findFirst().orElse("");
+    }
+
+    /** An id of zeros is no id. */
+    public static String id(String hex) {
+        return hex.replace("0", "").isEmpty() ? "" : hex;
+    }
+
+    /** A partial success without rejected records is a warning. */
+    public static ExtensionReply.Bytes answer(ExtensionRequest request, String rejectedName, long rejected, String message) {
+        if (isJson(request)) {
+            Object partial = Map.of(rejectedName, Long.toString(rejected), "errorMessage", message);
+            return IngestProtocol.reply(
+                    200, JSON, SnakeCaseJson.write(message.isEmpty() ? Map.of() : Map.of("partialSuccess", partial)));
+        }
+        ByteArrayOutputStream response = new ByteArrayOutputStream();
+        if (!message.isEmpty()) {
+            writeBytes(1, numberAndText(rejected, message), response);
+        }
+        return IngestProtocol.reply(200, PROTOBUF, response.toByteArray());
+    }
+
+    /** The body is a {@code google.rpc.Status}. */
+    @Override
+    public ExtensionReply.Bytes refuse(ExtensionRequest request, int status, String code, String message) {
+        int rpcCode = switch (status) {
+            case 403 -> 7; // PERMISSION_DENIED
+            case 404 -> 5; // NOT_FOUND
+            case 409 -> 9; // FAILED_PRECONDITION
+            case 429 -> 8; // RESOURCE_EXHAUSTED
+            case 503 -> 14; // UNAVAILABLE
+            default -> 3; // INVALID_ARGUMENT
+        };
+        return IngestTextDecoder.contentType(request).contains("protobuf")
+                ? IngestProtocol.reply(status, PROTOBUF, numberAndText(rpcCode, message))
+                : IngestProtocol.reply(status, JSON, SnakeCaseJson.write(Map.of("code", rpcCode, "message", message)));
+    }
+
+    /** A status and a partial success both have a number as field 1 and a text as field 2. */
+    private static byte[] numberAndText(long number, String text) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.write(1 << 3);
+        writeVarint(number, out);
+        writeBytes(2, text.getBytes(UTF_8), out);
+        return out.toByteArray();
+    }
+
+    private static void writeBytes(int field, byte[] bytes, ByteArrayOutputStream out) {
+        out.write(field << 3 | 2);
+        writeVarint(bytes.length, out);
+        out.writeBytes(bytes);
+    }
+
+    private static void writeVarint(long number, ByteArrayOutputStream out) {
+        long rest = number;
+        for (; rest >= 0x80; rest >>>= 7) {
+            out.write((int) rest | 0x80);
+        }
+        out.write((int) rest);
+    }
+}

@@ -1,0 +1,84 @@
+package io.synap.logs.ingest.shipper;
+
+import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
+
+import io.synap.protocol.error.SynapException;
+
+/** Decompresses Snappy's block format: the length, then literals and copies of earlier output. Confined to one thread. */
+final class SnappyDecompressor {
+    /** A copy of three bytes makes at most 64. */
+    private static final int EXPANSION_MAX = 22;
+    /** The length of a longer literal follows its tag. */
+    private static final int SHORT_LITERAL_MAX = 60;
+
+    private final byte[] in;
+    private int at;
+
+    private SnappyDecompressor(byte[] in) {
+        this.in = in;
+    }
+
+    /**
+     * @param payload limits the size of the result
+     * @throws SynapException MALFORMED, BODY_TOO_LARGE
+     */
+    static byte[] decompress(byte[] compressed, CompressedRequestBody payload) {
+        SnappyDecompressor snappy = new SnappyDecompressor(compressed);
+        int length = payload.checked(snappy.length());
+        require(length <= (long) EXPANSION_MAX * compressed.length);
+        byte[] out = payload.allocate(length);
+        snappy.fill(out);
+        return out;
+    }
+
+    private long length() {
+        long length = 0;
+        long next = 0x80;
+        for (int shift = 0; next >= 0x80; shift += 7) {
+            next = number(1);
+            length |= (next & 0x7f) << shift;
+            require(shift < Integer.SIZE);
+        }
+        return length;
+    }
+
+    private void fill(byte[] out) {
+        int size = 0;
+        while (at < in.length) {
+            int tag = (int) number(1);
+            int kind = tag & 3;
+            long length = kind == 1 ? 4 + (tag >> 2 & 7) : 1 + (tag >> 2);
+            if (kind == 0) {
+                length = length > SHORT_LITERAL_MAX ? 1 + number((int) length - SHORT_LITERAL_MAX) : length;
+                require(length <= in.length - at && length <= out.length - size);
+                System.arraycopy(in, at, out, size, (int) length);
+                at += (int) length;
+                size += (int) length;
+            } else {
+                long distance = kind == 1 ? (tag >> 5) << 8 | number(1) : number(kind == 2 ? 2 : 4);
+                require(distance > 0 && distance <= size && length <= out.length - size);
+                // Byte by byte, because a copy can repeat what it has just written.
+                for (int end = size + (int) length; size < end; size++) {
+                    out[size] = out[size - (int) distance];
+                }
+            }
+        }
+        require(size == out.length);
+    }
+
+    /** Little-endian. */
+    private long number(int bytes) {
+        require(bytes <= in.length - at);
+        long number = 0;
+        for (int i = 0; i < bytes; i++) {
+            number |= (in[at++] & 0xffL) << (8 * i);
+        }
+        return number;
+    }
+
+    private static void require(boolean valid) {
+        if (!valid) {
+            throw malformed("the body is neither JSON nor in Snappy's block format");
+        }
+    }
+}

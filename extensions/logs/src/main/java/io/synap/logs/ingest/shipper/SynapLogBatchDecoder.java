@@ -1,0 +1,138 @@
+package io.synap.logs.ingest.shipper;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Decodes Synap's own batches. The content decides between JSON and lines of text, because many senders name no type.
+ * Stateless.
+ */
+final class SynapLogBatchDecoder {
+    private static final int HEAD_BYTES = 8 << 10;
+    private static final String WRONG_TYPE = "a line must be a string or an object";
+
+    private SynapLogBatchDecoder() {}
+
+    /** Reads the argument of {@code logs.ingest}. */
+    static void read(JsonNode lines, LogIngestBatch ingestBatch) {
+        for (JsonNode each : lines) {
+            if (each.isTextual() || each.isObject()) {
+                ingestBatch.add(line(each.isObject() ? each.toString() : each.textValue(), each.isObject()));
+            } else {
+                ingestBatch.reject(WRONG_TYPE);
+            }
+        }
+    }
+
+    static void read(String contentType, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
+        boolean saysLines = contentType.contains("ndjson") || contentType.contains("jsonl");
+        if (!saysLines && !startsAsLines(payload.head(HEAD_BYTES))) {
+            byte[] bytes = payload.bytes();
+            if (isJson(bytes, contentType.contains("json"))) {
+                readJson(bytes, ingestBatch);
+                return;
+            }
+        }
+        try (InputStream in = payload.open()) {
+            LogLineReader lines = new LogLineReader(in);
+            for (String line = lines.next(); line != null; line = lines.next()) {
+                ingestBatch.add(RawLogLine.of(line));
+            }
+            ingestBatch.cut(lines.cutLines());
+        }
+    }
+
+    /** Text, or two lines that start with the same bracket and are not parts of one value. */
+    private static boolean startsAsLines(byte[] head) {
+        int start = LazyJsonValue.skipBlanks(head, 0, head.length);
+        if (start == head.length || (head[start] != '[' && head[start] != '{')) {
+            return true;
+        }
+        int end = LazyJsonValue.lineEnd(head, start);
+        return end + 1 < head.length
+                && head[end + 1] == head[start]
+                && ",:[".indexOf(head[end - (head[end - 1] == '\r' ? 2 : 1)]) < 0;
+    }
+
+    /**
+     * Whether the body is one array or object, or several that are not one a line.
+     *
+     * @param required whether to throw if the first value is invalid
+     */
+    private static boolean isJson(byte[] bytes, boolean required) {
+        int start = LazyJsonValue.skipBlanks(bytes, 0, bytes.length);
+        int at = start;
+        try {
+            while (at < bytes.length) {
+                LazyJsonValue value =
+                        LazyJsonValue.first(bytes, at, bytes.length).checked();
+                int next = LazyJsonValue.skipBlanks(bytes, value.end(), bytes.length);
+                if (at == start && next < bytes.length) {
+                    int lineEnd = LazyJsonValue.lineEnd(bytes, start);
+                    if (lineEnd >= value.end() && lineEnd < next) {
+                        return false;
+                    }
+                }
+                at = next;
+            }
+            return true;
+        } catch (SynapException invalid) {
+            if (required && at == start) {
+                throw invalid;
+            }
+            return false;
+        }
+    }
+
+    private static void readJson(byte[] bytes, LogIngestBatch ingestBatch) {
+        for (int at = 0; at < bytes.length; ) {
+            LazyJsonValue value = LazyJsonValue.first(bytes, at, bytes.length);
+            LazyJsonValue lines = value.isArray() ? value : linesOf(value);
+            if (lines.isArray()) {
+                lines.elements().forEach(each -> add(each, ingestBatch));
+            } else {
+                add(value, ingestBatch);
+            }
+            at = LazyJsonValue.skipBlanks(bytes, value.end(), bytes.length);
+        }
+    }
+
+    /** The array of {@code {"lines":[…]}}; any other object is an entry, and is returned itself. */
+    private static LazyJsonValue linesOf(LazyJsonValue object) {
+        LazyJsonValue lines = object;
+        boolean hasArguments = false;
+        for (LazyJsonValue each : object.members()) {
+            if (each.name().equals("lines") && each.isArray()) {
+                lines = each;
+            } else if (Set.of("project", "source").contains(each.name())) {
+                hasArguments = true;
+            } else {
+                return object;
+            }
+        }
+        if (hasArguments && lines.isArray()) {
+            throw ExtensionRequest.invalid(
+                    "the project belongs in the path, and the source in the query: ?source=NAME");
+        }
+        return lines;
+    }
+
+    private static void add(LazyJsonValue value, LogIngestBatch ingestBatch) {
+        if (value.isString() || value.isObject()) {
+            ingestBatch.add(line(value.text(), value.isObject()));
+        } else {
+            ingestBatch.reject(WRONG_TYPE);
+        }
+    }
+
+    private static RawLogLine line(String text, boolean whole) {
+        return IngestTextDecoder.line(text, "", 0, Map.of(), whole);
+    }
+}

@@ -1,0 +1,113 @@
+package io.synap.logs.ingest.source;
+
+import io.synap.logs.store.IngestProblem;
+import java.io.ByteArrayOutputStream;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Reassembles GELF chunks from UDP. Thread-safe. */
+final class GelfChunkAssembler {
+    /** The time and the number of chunks that GELF allows. */
+    static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final int CHUNKS_MAX = 128;
+    private static final short CHUNK = 0x1e0f;
+    private static final int HEADER_BYTES = 12;
+    /** Of one listener. The oldest message gives way. */
+    private static final int INCOMPLETE_BYTES_MAX = 4 << 20;
+    /** The heap of a message beside its chunks. */
+    private static final int OVERHEAD_BYTES = 1 << 10;
+
+    private record Key(InetAddress sender, long id) {}
+
+    private static final class Incomplete {
+        final byte[][] chunks;
+        final long startNanos;
+        int arrived;
+        int bytes;
+
+        Incomplete(int count, long startNanos) {
+            this.chunks = new byte[count][];
+            this.startNanos = startNanos;
+        }
+    }
+
+    private final Semaphore shared;
+    private final Consumer<IngestProblem> problems;
+    private final SequencedMap<Key, Incomplete> incomplete = new LinkedHashMap<>();
+    private int bytes;
+
+    /** @param problems is told of each message that is lost */
+    GelfChunkAssembler(SourceHeapBudget memory, Consumer<IngestProblem> problems) {
+        this.shared = memory.unfinished;
+        this.problems = problems;
+    }
+
+    /** The message that this datagram is or completes; null if there is none. */
+    synchronized byte @Nullable [] receive(InetAddress sender, byte[] datagram, long nowNanos) {
+        if (datagram.length < Short.BYTES || ByteBuffer.wrap(datagram).getShort() != CHUNK) {
+            return datagram;
+        }
+        int count = datagram.length < HEADER_BYTES ? 0 : datagram[HEADER_BYTES - 1] & 0xff;
+        if (count == 0 || count > CHUNKS_MAX) {
+            problems.accept(IngestProblem.REJECTED);
+            return null;
+        }
+        int number = datagram[HEADER_BYTES - 2] & 0xff;
+        Key key = new Key(sender, ByteBuffer.wrap(datagram).getLong(Short.BYTES));
+        Incomplete message = incomplete.getOrDefault(key, new Incomplete(count, nowNanos));
+        if (number >= count || count != message.chunks.length) {
+            problems.accept(IngestProblem.REJECTED);
+            return null;
+        }
+        if (message.chunks[number] != null) {
+            return null;
+        }
+        incomplete.put(key, message);
+        int needed = datagram.length + (message.arrived == 0 ? OVERHEAD_BYTES : 0);
+        while (bytes + needed > INCOMPLETE_BYTES_MAX || !shared.tryAcquire(needed)) {
+            dropOldest();
+            if (!incomplete.containsKey(key)) {
+                return null;
+            }
+        }
+        bytes += needed;
+        message.bytes += needed;
+        message.chunks[number] = datagram;
+        if (++message.arrived < count) {
+            return null;
+        }
+        remove(key, message);
+        ByteArrayOutputStream whole = new ByteArrayOutputStream(message.bytes);
+        for (byte[] chunk : message.chunks) {
+            whole.write(chunk, HEADER_BYTES, chunk.length - HEADER_BYTES);
+        }
+        return whole.toByteArray();
+    }
+
+    /** Drops the messages whose time is over. */
+    synchronized void expire(long nowNanos) {
+        while (!incomplete.isEmpty() && nowNanos - incomplete.firstEntry().getValue().startNanos >= COMPLETE_NANOS) {
+            dropOldest();
+        }
+    }
+
+    private void dropOldest() {
+        Map.Entry<Key, Incomplete> oldest = incomplete.firstEntry();
+        remove(oldest.getKey(), oldest.getValue());
+        problems.accept(IngestProblem.DROPPED);
+    }
+
+    private void remove(Key key, Incomplete message) {
+        incomplete.remove(key);
+        bytes -= message.bytes;
+        shared.release(message.bytes);
+    }
+}

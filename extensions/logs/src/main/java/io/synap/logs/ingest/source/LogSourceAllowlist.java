@@ -1,0 +1,96 @@
+package io.synap.logs.ingest.source;
+
+import io.synap.extension.http.AllowedHosts;
+import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.logs.store.LogSourceDefinition;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+
+/** What the settings allow sources to do. A refusal is a SynapException with SOURCE_REFUSED. Immutable. */
+final class LogSourceAllowlist {
+
+    private final LogAnalysisSettings settings;
+    private final AllowedHosts hosts;
+
+    LogSourceAllowlist(LogAnalysisSettings settings) {
+        this.settings = settings;
+        hosts = new AllowedHosts("logs.allowed_hosts", settings.allowedHosts(), ErrorCode.SOURCE_REFUSED);
+    }
+
+    void check(LogSourceDefinition source) {
+        if (source.port() != 0 && settings.allowedPorts().stream().noneMatch(range -> contains(range, source.port()))) {
+            throw refused("logs.allowed_ports does not have the port " + source.port());
+        }
+        if (!source.path().isEmpty()) {
+            var _ = file(Path.of(source.path()));
+        }
+        if (!source.command().isEmpty()) {
+            var _ = command(source.command());
+        }
+        if (!source.url().isEmpty()) {
+            hosts.check(URI.create(source.url()));
+        }
+    }
+
+    private static boolean contains(String range, int port) {
+        String[] ends = range.split("-", 2);
+        return port >= Integer.parseInt(ends[0].strip()) && port <= Integer.parseInt(ends[ends.length - 1].strip());
+    }
+
+    /** The path without links, as far as it exists. */
+    Path file(Path path) {
+        Path real = real(path);
+        var _ = folderOf(real, path);
+        return real;
+    }
+
+    /**
+     * The outermost allowed folder that has a path without links.
+     *
+     * @param shown the name in a refusal
+     */
+    Path folderOf(Path real, Path shown) {
+        return settings.allowedFolders().stream()
+                .map(LogSourceAllowlist::real)
+                .filter(folder -> real.startsWith(folder) && !real.equals(folder))
+                .min(Comparator.comparingInt(Path::getNameCount))
+                .orElseThrow(() -> refused(
+                        shown + " is not below a folder of logs.allowed_folders, or is a link that leads out of them"));
+    }
+
+    private static Path real(Path path) {
+        Path absolute = path.toAbsolutePath();
+        try {
+            return absolute.toRealPath();
+        } catch (IOException missing) {
+            Path parent = absolute.getParent();
+            return parent == null
+                    ? absolute
+                    : real(parent).resolve(absolute.getFileName()).normalize();
+        }
+    }
+
+    /** The text of the command with this name. */
+    String command(String name) {
+        String command = settings.commands().get(name);
+        if (command == null) {
+            throw refused("logs.commands has no command with this name");
+        }
+        return command;
+    }
+
+    /** The first of the addresses of an allowed URL to which a source may connect. */
+    InetAddress address(URI url, List<InetAddress> resolved) {
+        return hosts.address(url, resolved);
+    }
+
+    private static SynapException refused(String message) {
+        return new SynapException(ErrorCode.SOURCE_REFUSED, message);
+    }
+}

@@ -1,0 +1,140 @@
+package io.synap.logs.ingest.source;
+
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogSourceDefinition;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A source from its start to its stop, on a virtual thread. It retries what fails. Thread-safe. */
+final class LogSourceRunner {
+    private static final Logger LOG = LoggerFactory.getLogger(LogSourceRunner.class);
+    private static final long BACKOFF_MILLIS_MIN = 1_000;
+    private static final long BACKOFF_MILLIS_MAX = 30_000;
+    /** After this time without a failure the backoff starts again from its minimum. */
+    private static final long HEALTHY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    interface Opener {
+        /** @param isStopped lets a long step end early */
+        LogSourceInput open(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException;
+    }
+
+    private final LogSourceDefinition source;
+    private final LogProjectStore store;
+    private final Opener opener;
+    private final CountDownLatch stop = new CountDownLatch(1);
+    private final CountDownLatch ended = new CountDownLatch(1);
+    private volatile LogSourceStatus status = LogSourceStatus.STOPPED;
+
+    // Confined to the thread, once that is started.
+    private @Nullable LogSourceInput input;
+    private int retries;
+    private long retryNanos;
+
+    LogSourceRunner(LogSourceDefinition source, LogProjectStore store, Opener opener) {
+        this.source = source;
+        this.store = store;
+        this.opener = opener;
+    }
+
+    /** The thread does it if the caller has not. */
+    LogSourceInput open() throws IOException {
+        if (input == null) {
+            input = opener.open(source, this::isStopped);
+        }
+        return input;
+    }
+
+    void start() {
+        show(LogSourceStatus.RUNNING);
+        Thread.ofVirtual().name("synap-source " + source).start(this::run);
+    }
+
+    LogSourceStatus status() {
+        return status;
+    }
+
+    void stop() {
+        stop.countDown();
+    }
+
+    boolean isStopped() {
+        return stop.getCount() == 0;
+    }
+
+    /** Whether it has ended at this value of {@link System#nanoTime}, or before. */
+    boolean awaitEnd(long deadlineNanos) {
+        return await(ended, deadlineNanos - System.nanoTime());
+    }
+
+    private void run() {
+        try {
+            long pauseMillis = 0;
+            while (!isStoppedWithin(pauseMillis)) {
+                pauseMillis = step();
+            }
+            if (input != null) {
+                input.close();
+            }
+        } catch (RuntimeException failed) {
+            LOG.warn("the source {} has not stopped cleanly", source, failed);
+        } finally {
+            show(LogSourceStatus.STOPPED);
+            ended.countDown();
+        }
+    }
+
+    private long step() {
+        try {
+            LogSourceInput opened = open();
+            long pauseMillis = opened.step();
+            show(opened.status());
+            retries = System.nanoTime() - retryNanos > HEALTHY_NANOS ? 0 : retries;
+            // Virtual threads are not preempted, so the others run only if this one waits.
+            return Math.max(1, pauseMillis);
+        } catch (IOException | UncheckedIOException | SynapException | SynapClientException failed) {
+            return failed(LogSourceStatus.reasonOf(failed));
+        } catch (RuntimeException bug) {
+            LOG.error("the source {} has failed", source, bug);
+            return failed("an internal error; see the server's log");
+        }
+    }
+
+    private long failed(String reason) {
+        long pauseMillis = Math.min(BACKOFF_MILLIS_MAX, BACKOFF_MILLIS_MIN << Math.min(retries, Byte.SIZE));
+        if (retries++ == 0) {
+            LOG.warn("the source {} fails and will retry: {}", source, reason);
+        }
+        retryNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
+        show(LogSourceStatus.failing(reason, retries, store.clock().millis() + pauseMillis));
+        return pauseMillis;
+    }
+
+    private void show(LogSourceStatus next) {
+        LogSourceStatus before = status;
+        status = next;
+        store.counters().runningSources.addAndGet(Boolean.compare(next.isRunning(), before.isRunning()));
+        store.counters().failingSources.addAndGet(Boolean.compare(next.isFailing(), before.isFailing()));
+    }
+
+    private boolean isStoppedWithin(long millis) {
+        return await(stop, TimeUnit.MILLISECONDS.toNanos(millis))
+                || Thread.currentThread().isInterrupted();
+    }
+
+    private static boolean await(CountDownLatch latch, long nanos) {
+        try {
+            return latch.getCount() == 0 || latch.await(nanos, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+}

@@ -1,0 +1,281 @@
+package io.synap.logs.ingest.source;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogSourceDefinition;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.WorkerControlEvent;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Stores the sources of all projects, and runs those that read or listen while this server may write. Thread-safe. */
+public final class LogSourceSupervisor {
+    private static final Logger LOG = LoggerFactory.getLogger(LogSourceSupervisor.class);
+    private static final long STOP_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+    private final LogSourceNetwork network;
+    private final LogSourceAllowlist allowed;
+    private final SourceHeapBudget memory = new SourceHeapBudget();
+    /** By project and id. Changed under the lock. A stopped run stays here until it has ended. */
+    private final NavigableMap<String, LogSourceRunner> runs = new ConcurrentSkipListMap<>();
+
+    private boolean started;
+
+    public LogSourceSupervisor(LogProjectStore store, LogSourceNetwork network) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        this.network = network;
+        this.allowed = new LogSourceAllowlist(store.settings());
+    }
+
+    /** Starts the stored sources. */
+    public synchronized void start() {
+        List<LogSourceDefinition> all = catalogue.list(LogSourceDefinition.KIND);
+        started = true;
+        all.stream().filter(this::shouldRun).forEach(this::keepRunning);
+    }
+
+    /** Stops all sources, which first commit what they have read. */
+    public synchronized void stop() {
+        started = false;
+        end(runs.keySet());
+    }
+
+    /**
+     * Starts and stops the sources of a project as the metadata store says, after the project was deleted or restored.
+     * It waits for sources that use the metadata store, so it must not be called within
+     * {@code MetadataStore.exclusively}.
+     */
+    public synchronized void reconcile(String project) {
+        Set<String> unwanted = new HashSet<>(
+                runs.subMap(project + "/", project + "/" + Character.MAX_VALUE).keySet());
+        for (LogSourceDefinition each : catalogue.list(LogSourceDefinition.KIND, project)) {
+            if (shouldRun(each)) {
+                unwanted.remove(key(each));
+                keepRunning(each);
+            }
+        }
+        end(unwanted);
+    }
+
+    /** It replaces a source that is deleted softly. */
+    synchronized void create(LogSourceDefinition source) {
+        if (catalogue
+                .find(LogSourceDefinition.KIND, source.project(), source.id())
+                .filter(found -> found.deletedMillis() == 0)
+                .isPresent()) {
+            throw new SynapException(ErrorCode.SOURCE_EXISTS, "the project has a source '" + source.id() + "' already");
+        }
+        enable(source);
+    }
+
+    /** Starts a source that is stopped or deleted softly, and retries a failing one at once. */
+    synchronized LogSourceDefinition start(String project, String id) {
+        LogSourceDefinition source = find(project, id);
+        if (source.enabled() && status(source).isRunning()) {
+            return source;
+        }
+        LogSourceDefinition enabled = source.with(false, 0);
+        enable(enabled);
+        return enabled;
+    }
+
+    synchronized LogSourceDefinition stop(String project, String id) {
+        LogSourceDefinition source = find(project, id);
+        return disable(source.with(true, source.deletedMillis()));
+    }
+
+    synchronized LogSourceDefinition delete(String project, String id, boolean hard) {
+        LogSourceDefinition source = find(project, id);
+        LogSourceDefinition deleted = disable(
+                source.with(true, source.deletedMillis() == 0 ? store.clock().millis() : source.deletedMillis()));
+        if (hard) {
+            var _ = store.rooms(project).control(WorkerControlEvent.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
+            catalogue.remove(LogSourceDefinition.KIND, project, id);
+        }
+        return deleted;
+    }
+
+    /**
+     * Also one that is deleted softly.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND
+     */
+    LogSourceDefinition find(String project, String id) {
+        return catalogue
+                .find(LogSourceDefinition.KIND, catalogue.project(project).id(), id)
+                .orElseThrow(() -> notFound(id));
+    }
+
+    static SynapException notFound(String id) {
+        return new SynapException(ErrorCode.SOURCE_NOT_FOUND, "the project has no source '" + id + "'");
+    }
+
+    LogSourceStatus status(LogSourceDefinition source) {
+        if (!source.enabled() || source.type().equals(LogSourceDefinition.PUSH)) {
+            return source.enabled() ? LogSourceStatus.RUNNING : LogSourceStatus.STOPPED;
+        }
+        LogSourceRunner run = runs.get(key(source));
+        return run == null ? LogSourceStatus.stopped("sources run on the server that accepts writes") : run.status();
+    }
+
+    /** The source is opened first, so that the caller learns why it cannot run. */
+    private void enable(LogSourceDefinition source) {
+        if (source.type().equals(LogSourceDefinition.PUSH)) {
+            put(source);
+            return;
+        }
+        checkCount(source);
+        allowed.check(source);
+        end(List.of(key(source)));
+        if (runs.containsKey(key(source))) {
+            throw new SynapException(ErrorCode.OVERLOADED, "the source has not stopped yet; retry later");
+        }
+        LogSourceRunner run = new LogSourceRunner(source, store, this::open);
+        try {
+            if (started) {
+                openAndStart(source, run);
+            } else {
+                put(source);
+            }
+        } catch (IOException failed) {
+            throw new SynapException(ErrorCode.SOURCE_REFUSED, LogSourceStatus.reasonOf(failed));
+        } finally {
+            // A failing source goes on retrying, and a write with an unknown outcome can have stored this one.
+            reconcile(source.project());
+        }
+    }
+
+    private void openAndStart(LogSourceDefinition source, LogSourceRunner run) throws IOException {
+        LogSourceInput input = run.open();
+        try {
+            put(source);
+        } catch (RuntimeException failed) {
+            input.close();
+            throw failed;
+        }
+        runs.put(key(source), run);
+        run.start();
+    }
+
+    private LogSourceDefinition disable(LogSourceDefinition source) {
+        try {
+            put(source);
+            return source;
+        } finally {
+            reconcile(source.project());
+        }
+    }
+
+    private void put(LogSourceDefinition source) {
+        var _ = catalogue.exclusively(() -> {
+            catalogue.put(
+                    LogSourceDefinition.KIND,
+                    catalogue.project(source.project()).id(),
+                    source.id(),
+                    source);
+            return source;
+        });
+    }
+
+    private void checkCount(LogSourceDefinition source) {
+        int max = LogSourceType.named(source.type()).orElseThrow().startedMax;
+        long others = catalogue.list(LogSourceDefinition.KIND).stream()
+                .filter(each -> each.enabled() && each.type().equals(source.type()) && !each.equals(source))
+                .count();
+        if (others >= max) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "a server runs at most " + max + " sources of the type " + source.type() + "; stop one first");
+        }
+    }
+
+    private boolean shouldRun(LogSourceDefinition source) {
+        return started
+                && source.enabled()
+                && !source.type().equals(LogSourceDefinition.PUSH)
+                && catalogue
+                        .find(MetadataStore.PROJECTS, source.project(), "")
+                        .filter(project -> project.deletedMillis() == 0)
+                        .isPresent();
+    }
+
+    private void keepRunning(LogSourceDefinition source) {
+        LogSourceRunner before = runs.get(key(source));
+        if (before == null || before.isStopped()) {
+            LogSourceRunner run = new LogSourceRunner(source, store, (same, isStopped) -> {
+                if (before != null && !before.awaitEnd(System.nanoTime())) {
+                    throw new IOException("its previous run has not ended yet");
+                }
+                return open(same, isStopped);
+            });
+            runs.put(key(source), run);
+            run.start();
+        }
+    }
+
+    private void end(Collection<String> keys) {
+        keys.stream().map(runs::get).filter(Objects::nonNull).forEach(LogSourceRunner::stop);
+        long deadline = System.nanoTime() + STOP_NANOS_MAX;
+        for (String key : keys) {
+            LogSourceRunner run = runs.get(key);
+            if (run == null || run.awaitEnd(deadline)) {
+                runs.remove(key);
+            } else {
+                LOG.warn("the source {} has not stopped in time", key);
+            }
+        }
+    }
+
+    private LogSourceInput open(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException {
+        allowed.check(source);
+        LogSourceSink to = LogSourceSink.of(store, source);
+        return switch (LogSourceType.named(source.type())
+                .orElseThrow(() -> new IOException("this version does not know the type"))) {
+            case SYSLOG, GELF ->
+                new SyslogGelfListener(
+                        source,
+                        store.settings().listenHost(),
+                        network,
+                        memory,
+                        new PendingLineBuffer(to, memory, store.counters()));
+            case FILE ->
+                new LogFileTailer(
+                        new LogFileFinder(Path.of(source.path()), allowed, network),
+                        source.from().equals("end"),
+                        to,
+                        memory,
+                        store.clock(),
+                        store.counters().runningSources::get);
+            case COMMAND ->
+                new ProcessOutputReader(
+                        allowed.command(source.command()),
+                        source.intervalMillis(),
+                        memory,
+                        new PendingLineBuffer(to, memory, store.counters()));
+            case HTTP -> new UrlPoller(source, allowed, network, to, memory, isStopped);
+            case PUSH -> throw new IllegalStateException("a push source does not run");
+        };
+    }
+
+    private static String key(LogSourceDefinition source) {
+        return source.project() + "/" + source.id();
+    }
+}

@@ -1,0 +1,38 @@
+package io.synap.logs.ingest.source;
+
+import io.synap.logs.store.MetadataStore;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The types of sources, with their arguments and how many of them can be started. */
+enum LogSourceType {
+    PUSH(MetadataStore.ITEMS_MAX),
+    SYSLOG(32, "port", "protocol"),
+    GELF(32, "port", "protocol"),
+    FILE(5_000, "path", "from"),
+    COMMAND(32, "command", "interval_ms"),
+    HTTP(1_000, "url", "headers", "interval_ms");
+
+    /** Over all projects; stopped sources do not count. */
+    final int startedMax;
+
+    private final String arguments;
+
+    LogSourceType(int startedMax, String... arguments) {
+        this.startedMax = startedMax;
+        this.arguments = " " + String.join(" ", arguments) + " ";
+    }
+
+    static Optional<LogSourceType> named(String text) {
+        return Stream.of(values()).filter(type -> type.text().equals(text)).findAny();
+    }
+
+    String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    boolean takes(String argument) {
+        return arguments.contains(" " + argument + " ");
+    }
+}

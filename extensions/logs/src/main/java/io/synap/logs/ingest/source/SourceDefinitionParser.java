@@ -1,0 +1,145 @@
+package io.synap.logs.ingest.source;
+
+import io.synap.extension.http.AllowedHosts;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogSourceDefinition;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Reads the definition of a source from a request. Its methods throw INVALID_ARGUMENT. Stateless. */
+final class SourceDefinitionParser {
+    static final String ARGUMENTS =
+            "port?:integer protocol?:string path?:string from?:string command?:string url?:string"
+                    + " headers?:object interval_ms?:integer";
+
+    private static final int NAME_CHARS_MAX = 200;
+    private static final int TEXT_CHARS_MAX = 2048;
+    private static final int PORT_MAX = 65_535;
+    private static final int HEADERS_MAX = 16;
+    private static final int HEADER_CHARS_MAX = 8 << 10;
+    private static final long INTERVAL_MILLIS_MIN = 100;
+    private static final long INTERVAL_MILLIS_MAX = Duration.ofDays(1).toMillis();
+    private static final long POLL_MILLIS = 10_000;
+    private static final Pattern HEADER_NAME = Pattern.compile("[a-z0-9_-]+");
+    private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]*");
+    private static final Pattern OWN_HEADER =
+            Pattern.compile("host|connection|upgrade|expect|te|range|if-.*|content-length|(accept|transfer)-encoding");
+
+    private SourceDefinitionParser() {}
+
+    /** @param id for a request that has none */
+    static LogSourceDefinition of(ExtensionRequest request, String id, long nowMillis) {
+        LogSourceType type = LogSourceType.named(request.text("type"))
+                .orElseThrow(() -> ExtensionRequest.invalid("type must be one of "
+                        + Stream.of(LogSourceType.values())
+                                .map(LogSourceType::text)
+                                .toList()));
+        for (String field : ARGUMENTS.split(" ", -1)) {
+            String name = field.substring(0, field.indexOf('?'));
+            if (request.has(name) && !type.takes(name)) {
+                throw ExtensionRequest.invalid("a source of the type " + type.text() + " has no " + name);
+            }
+        }
+        if (type.takes("port") && !request.has("port")) {
+            throw ExtensionRequest.invalid("port is missing");
+        }
+        String checkedId = LogProjectStore.checkId("source", request.text("id", id));
+        return new LogSourceDefinition(
+                request.project(),
+                checkedId,
+                request.has("name") ? text(request, "name", NAME_CHARS_MAX) : checkedId,
+                type.text(),
+                type.takes("protocol") ? choice(request, "protocol", "both", "tcp", "udp") : "",
+                (int) request.integer("port", 0, 1, PORT_MAX),
+                type.takes("path") ? path(text(request, "path", TEXT_CHARS_MAX)) : "",
+                type.takes("from") ? choice(request, "from", "beginning", "end") : "",
+                type.takes("command") ? text(request, "command", NAME_CHARS_MAX) : "",
+                type.takes("url") ? url(text(request, "url", TEXT_CHARS_MAX)) : "",
+                headers(request),
+                request.integer(
+                        "interval_ms",
+                        type == LogSourceType.HTTP ? POLL_MILLIS : 0,
+                        INTERVAL_MILLIS_MIN,
+                        INTERVAL_MILLIS_MAX),
+                false,
+                nowMillis,
+                0);
+    }
+
+    private static String text(ExtensionRequest request, String name, int charsMax) {
+        String text = request.text(name);
+        if (text.isBlank() || text.length() > charsMax || text.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid(name + " has 1 to " + charsMax + " characters, and no control characters");
+        }
+        return text;
+    }
+
+    /** @param choices the default first */
+    private static String choice(ExtensionRequest request, String name, String... choices) {
+        String text = request.text(name, choices[0]);
+        if (!List.of(choices).contains(text)) {
+            throw ExtensionRequest.invalid(name + " must be one of " + List.of(choices));
+        }
+        return text;
+    }
+
+    private static String path(String text) {
+        try {
+            Path path = Path.of(text);
+            Path folder = path.getParent();
+            if (path.isAbsolute()
+                    && folder != null
+                    && path.equals(path.normalize())
+                    && !folder.toString().contains("*")) {
+                var _ = LogFileFinder.patternOf(path);
+                return path.toString();
+            }
+        } catch (IllegalArgumentException malformed) {
+            throw ExtensionRequest.invalid("path is neither the name of a file nor a pattern");
+        }
+        throw ExtensionRequest.invalid(
+                "path must be absolute, without . and .., and only its last part can be a pattern");
+    }
+
+    private static String url(String text) {
+        String wanted =
+                "url must be like http://host:port/path or https://host/path, without a user; send credentials in"
+                        + " headers";
+        return AllowedHosts.url(text).orElseThrow(() -> ExtensionRequest.invalid(wanted));
+    }
+
+    private static Map<String, String> headers(ExtensionRequest request) {
+        JsonNode given = request.arguments().path("headers");
+        if (request.has("headers")
+                && (!given.isObject()
+                        || given.size() > HEADERS_MAX
+                        || given.toString().length() > HEADER_CHARS_MAX)) {
+            throw ExtensionRequest.invalid("headers must be an object with at most " + HEADERS_MAX + " members and "
+                    + HEADER_CHARS_MAX + " characters");
+        }
+        Map<String, String> headers = new TreeMap<>();
+        for (Map.Entry<String, JsonNode> each : given.properties()) {
+            String name = each.getKey().toLowerCase(Locale.ROOT);
+            if (!HEADER_NAME.matcher(name).matches()
+                    || !each.getValue().isTextual()
+                    || !HEADER_VALUE.matcher(each.getValue().textValue()).matches()) {
+                throw ExtensionRequest.invalid(
+                        "the name of a header has letters, digits, - and _, and its value is a string in printable"
+                                + " ASCII");
+            }
+            if (OWN_HEADER.matcher(name).matches()) {
+                throw ExtensionRequest.invalid("the source sets the header " + name + " itself");
+            }
+            headers.put(name, each.getValue().textValue());
+        }
+        return headers;
+    }
+}

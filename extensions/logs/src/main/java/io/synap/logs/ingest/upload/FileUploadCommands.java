@@ -1,0 +1,374 @@
+package io.synap.logs.ingest.upload;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.command.StorageErrorMapper;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogSourceProgress;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.WorkerControlEvent;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Uploads, lists and deletes the files of projects. Thread-safe. */
+public final class FileUploadCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(FileUploadCommands.class);
+    private static final int FILES_MAX = 10_000;
+    private static final int NAME_CHARS_MAX = 255;
+    /** What a form may have beside the content of its files. */
+    private static final int FORM_BYTES_MAX = 1 << 20;
+
+    private static final Duration SCAN_TIME_MAX = Duration.ofSeconds(60);
+    private static final Duration MINING_WAIT = Duration.ofSeconds(60);
+    private static final Duration PURGE_WAIT = Duration.ofSeconds(10);
+    private static final int ACCEPTED = 202;
+
+    private static final String FILES = LogCommand.PROJECT + "/files";
+    private static final String SHOWN = "id:string project:string name:string status:string error?:string bytes:integer"
+            + " lines:integer lines_processed:integer entries:integer formats:object problems:object"
+            + " created_ms:integer ended_ms?:integer deleted_ms?:integer";
+
+    private static final LogCommand UPLOAD = LogCommand.of(
+                    "logs.upload_file", ProjectPermission.WRITE, "Uploads a log file, as the body or in a form.")
+            .at("POST", FILES)
+            .at("PUT", FILES)
+            .takes("project:string name?:string wait?:boolean")
+            .answers(SHOWN + " others?:array")
+            .reading(LogCommand.Body.STREAM)
+            .status(201);
+    private static final LogCommand LIST = UploadedFileView.FIELDS.declare(
+            LogCommand.of("logs.list_files", ProjectPermission.READ, "Lists the files of a project.")
+                    .at("GET", FILES)
+                    .takes("project:string deleted?:boolean"));
+    private static final LogCommand GET = LogCommand.of(
+                    "logs.get_file", ProjectPermission.READ, "Shows a file with the progress of its upload.")
+            .at("GET", FILES + "/{id}")
+            .takes("project:string id:string")
+            .answers(SHOWN);
+    private static final LogCommand DELETE = LogCommand.of(
+                    "logs.delete_file", ProjectPermission.CONFIGURE, "Hides a file and its records, or removes them.")
+            .at("DELETE", FILES + "/{id}")
+            .takes("project:string id:string hard?:boolean")
+            .answers("id:string deleted:boolean removed:boolean");
+
+    public static final List<LogCommand> COMMANDS = List.of(UPLOAD, LIST, GET, DELETE);
+
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+    private final MalwareScanner scanner;
+    private final BooleanSupplier isPrimary;
+    /** By the id of the file. It changes together with the metadata store. */
+    private final Map<String, LogFileUpload> running = new ConcurrentHashMap<>();
+
+    /** @param isPrimary whether all uploads that run are those of this server */
+    public FileUploadCommands(LogProjectStore store, BooleanSupplier isPrimary) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        this.scanner = new MalwareScanner(
+                store.settings().scanCommand(), store.settings().scanIcap(), SCAN_TIME_MAX);
+        this.isPrimary = isPrimary;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(UPLOAD, this::upload, LIST, this::list, GET, this::get, DELETE, this::delete);
+    }
+
+    /** Ends the uploads to a project that has been deleted. They append no line after this has returned. */
+    public void cancelUploads(String project) {
+        running.values().stream()
+                .filter(upload -> upload.file().project().equals(project))
+                .forEach(LogFileUpload::cancel);
+    }
+
+    private ExtensionReply upload(ExtensionRequest request) throws IOException {
+        ProjectRooms rooms = store.rooms(request.project());
+        boolean waits = request.flag("wait");
+        boolean isForm = request.header("content-type").toLowerCase(Locale.ROOT).startsWith("multipart/");
+        long bytesMax = store.settings().uploadBytesMax() + (isForm ? FORM_BYTES_MAX : 0);
+        String length = request.header("content-length");
+        if (length.matches("\\d{1,18}") && Long.parseLong(length) > bytesMax) {
+            throw LimitedInputStream.tooLarge();
+        }
+        List<LogFileUpload> uploads = new ArrayList<>();
+        try {
+            List<UploadedFileMetadata> files = receiveAll(request, isForm, bytesMax, uploads);
+            boolean isLate = waits && !rooms.awaitCommit(files.getLast().lastOffset(), MINING_WAIT);
+            List<UploadedFileView> shown = shown(rooms, () -> files);
+            ObjectNode json = shown.getFirst().json();
+            shown.stream()
+                    .skip(1)
+                    .forEach(other -> json.withArrayProperty("others").add(other.json()));
+            return ExtensionReply.of(isLate ? ACCEPTED : 0, json);
+        } catch (SynapException failed) {
+            throw withKept(failed, uploads);
+        } catch (SynapClientException failed) {
+            throw withKept(StorageErrorMapper.of(failed), uploads);
+        } catch (IOException broken) {
+            throw withKept(unreadable(broken), uploads);
+        }
+    }
+
+    /** @param uploads gets each one that begins */
+    private List<UploadedFileMetadata> receiveAll(
+            ExtensionRequest request, boolean isForm, long bytesMax, List<LogFileUpload> uploads) throws IOException {
+        List<UploadedFileMetadata> files = new ArrayList<>();
+        try (InputStream body = decoded(request, bytesMax)) {
+            if (!isForm) {
+                return List.of(receive(request, "", body, uploads));
+            }
+            MultipartReader form = new MultipartReader(body, request.header("content-type"));
+            for (Optional<String> name = form.nextFile(); name.isPresent(); name = form.nextFile()) {
+                files.add(receive(request, name.get(), form, uploads));
+            }
+        }
+        if (files.isEmpty()) {
+            throw ExtensionRequest.invalid("the form has no file");
+        }
+        return files;
+    }
+
+    /** Clients repeat a request after an error that says that nothing has happened. That would double the lines that are kept. */
+    private static SynapException withKept(SynapException failed, List<LogFileUpload> uploads) {
+        String kept = uploads.stream()
+                .filter(each -> each.lines() > 0)
+                .map(each -> each.lines() + " lines are kept as " + each.file().id())
+                .collect(Collectors.joining(", "));
+        return kept.isEmpty()
+                ? failed
+                : new SynapException(
+                        failed.code().retryIsSafe() ? ErrorCode.UPLOAD_INCOMPLETE : failed.code(),
+                        failed.getMessage() + " (" + kept + ")");
+    }
+
+    private static SynapException unreadable(IOException broken) {
+        ErrorCode code = switch (broken) {
+            case SocketTimeoutException _ -> ErrorCode.REQUEST_TIMEOUT;
+            case InterruptedIOException _ -> ErrorCode.SHUTTING_DOWN;
+            default -> ErrorCode.MALFORMED;
+        };
+        return new SynapException(
+                code,
+                "the file cannot be read to its end: "
+                        + Objects.requireNonNullElse(broken.getMessage(), "it is incomplete"));
+    }
+
+    private static InputStream decoded(ExtensionRequest request, long bytesMax) throws IOException {
+        InputStream body = new LimitedInputStream(request.body(), bytesMax);
+        return switch (request.header("content-encoding").strip().toLowerCase(Locale.ROOT)) {
+            case "", "identity" -> body;
+            case "gzip", "x-gzip" -> LimitedInputStream.gunzip(body, bytesMax);
+            default -> throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "the Content-Encoding must be gzip");
+        };
+    }
+
+    private UploadedFileMetadata receive(
+            ExtensionRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads) {
+        LogFileUpload upload = begin(request.project(), name(request.text("name", nameInForm)), content);
+        uploads.add(upload);
+        try {
+            upload.run(scanner);
+        } catch (IOException broken) {
+            throw failed(request, upload, unreadable(broken));
+        } catch (RuntimeException refused) {
+            throw failed(request, upload, refused);
+        } catch (Error fatal) {
+            running.remove(upload.file().id());
+            throw fatal;
+        }
+        UploadedFileMetadata file = end(upload, "", true);
+        report(request, file);
+        return file;
+    }
+
+    /** Without the folder that some clients send. */
+    private static String name(String sent) {
+        String name = sent.substring(Math.max(sent.lastIndexOf('/'), sent.lastIndexOf('\\')) + 1);
+        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid(
+                    "the name of a file has at most " + NAME_CHARS_MAX + " printable characters");
+        }
+        return name.isEmpty() ? "upload.log" : name;
+    }
+
+    private LogFileUpload begin(String project, String name, InputStream content) {
+        String id = "file-" + HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits());
+        UploadedFileMetadata file = new UploadedFileMetadata(
+                project, id, name, 0, 0, -1, "", store.clock().millis(), 0, 0);
+        return catalogue.exclusively(() -> {
+            LogFileUpload upload = new LogFileUpload(store, file, content);
+            if (catalogue.list(UploadedFileMetadata.KIND, project).size() >= FILES_MAX) {
+                throw new SynapException(
+                        ErrorCode.LIMIT_REACHED,
+                        "a project has at most " + FILES_MAX + " files; delete some with hard=true");
+            }
+            catalogue.put(UploadedFileMetadata.KIND, project, id, file);
+            running.put(id, upload);
+            return upload;
+        });
+    }
+
+    private RuntimeException failed(ExtensionRequest request, LogFileUpload upload, RuntimeException cause) {
+        boolean isExplained = cause instanceof SynapException || cause instanceof SynapClientException;
+        String why = isExplained ? String.valueOf(cause.getMessage()) : "internal error";
+        // What has never been a log leaves no file, and neither does each attempt at a full backlog.
+        boolean leavesNothing = upload.lines() == 0
+                && cause instanceof SynapException refusal
+                && Set.of(ErrorCode.UNSUPPORTED_MEDIA_TYPE, ErrorCode.INVALID_ARGUMENT, ErrorCode.TOO_MANY_REQUESTS)
+                        .contains(refusal.code());
+        try {
+            report(request, end(upload, why, !leavesNothing));
+        } catch (SynapClientException unwritable) {
+            // The file has no end and does not run, so it is shown as failed.
+            LOG.warn(
+                    "the failure of the upload {} cannot be stored: {}",
+                    upload.file().id(),
+                    unwritable.getMessage());
+        }
+        return cause;
+    }
+
+    private UploadedFileMetadata end(LogFileUpload upload, String error, boolean keeps) {
+        UploadedFileMetadata started = upload.file();
+        return catalogue.exclusively(() -> {
+            running.remove(started.id());
+            Optional<UploadedFileMetadata> stored =
+                    catalogue.find(UploadedFileMetadata.KIND, started.project(), started.id());
+            UploadedFileMetadata ended = stored.orElse(started)
+                    .ended(
+                            upload.bytes(),
+                            upload.lines(),
+                            upload.lastOffset(),
+                            error,
+                            store.clock().millis());
+            if (!keeps) {
+                catalogue.remove(UploadedFileMetadata.KIND, started.project(), started.id());
+            } else if (stored.isPresent()) {
+                catalogue.put(UploadedFileMetadata.KIND, started.project(), started.id(), ended);
+            }
+            return ended;
+        });
+    }
+
+    private static void report(ExtensionRequest request, UploadedFileMetadata file) {
+        Map<String, Object> data = new LinkedHashMap<>(Map.of(
+                "project",
+                file.project(),
+                "id",
+                file.id(),
+                "name",
+                file.name(),
+                "bytes",
+                file.bytes(),
+                "lines",
+                file.lines()));
+        if (!file.error().isEmpty()) {
+            data.put("error", file.error());
+        }
+        request.caller().completed("upload", file.error().isEmpty(), data);
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        boolean deleted = request.flag("deleted");
+        return UploadedFileView.FIELDS.answer(
+                request,
+                shown(
+                                store.rooms(request.project()),
+                                () -> catalogue.list(UploadedFileMetadata.KIND, request.project()))
+                        .stream()
+                        .filter(each -> (each.file().deletedMillis() != 0) == deleted),
+                UploadedFileView::json);
+    }
+
+    private ExtensionReply get(ExtensionRequest request) {
+        return ExtensionReply.of(shown(store.rooms(request.project()), () -> List.of(file(request, false)))
+                .getFirst()
+                .json());
+    }
+
+    private List<UploadedFileView> shown(ProjectRooms rooms, Supplier<List<UploadedFileMetadata>> stored) {
+        Map<String, LogFileUpload> uploads = new HashMap<>();
+        // Atomic, or an upload that ends meanwhile would seem to have broken off.
+        List<UploadedFileMetadata> files = catalogue.exclusively(() -> {
+            uploads.putAll(running);
+            return stored.get();
+        });
+        long committed = rooms.checkpoint().inputOffset();
+        Map<String, LogSourceProgress> states = files.isEmpty() ? Map.of() : rooms.sources();
+        return files.stream()
+                .map(file -> UploadedFileView.of(
+                        file,
+                        uploads.get(file.id()),
+                        isPrimary.getAsBoolean(),
+                        committed,
+                        states.getOrDefault(file.id(), LogSourceProgress.none(file.id()))))
+                .toList();
+    }
+
+    private UploadedFileMetadata file(ExtensionRequest request, boolean alsoDeleted) {
+        String id = LogProjectStore.checkId("file", request.text("id"));
+        return catalogue
+                .find(UploadedFileMetadata.KIND, request.project(), id)
+                .filter(file -> alsoDeleted || file.deletedMillis() == 0)
+                .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + id + "'"));
+    }
+
+    private ExtensionReply delete(ExtensionRequest request) {
+        boolean hard = request.flag("hard");
+        ProjectRooms rooms = store.rooms(request.project());
+        String id = catalogue.exclusively(() -> {
+            UploadedFileMetadata file = file(request, hard);
+            if (file.deletedMillis() == 0) {
+                catalogue.put(
+                        UploadedFileMetadata.KIND,
+                        file.project(),
+                        file.id(),
+                        file.deleted(store.clock().millis()));
+            }
+            return file.id();
+        });
+        Optional.ofNullable(running.get(id)).ifPresent(LogFileUpload::cancel);
+        // The item hides the records until the worker has removed them.
+        boolean removed = hard && rooms.control(WorkerControlEvent.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
+        if (removed) {
+            catalogue.remove(UploadedFileMetadata.KIND, request.project(), id);
+        }
+        return ExtensionReply.of(
+                hard && !removed ? ACCEPTED : 0,
+                SnakeCaseJson.MAPPER
+                        .createObjectNode()
+                        .put("id", id)
+                        .put("deleted", true)
+                        .put("removed", removed));
+    }
+}

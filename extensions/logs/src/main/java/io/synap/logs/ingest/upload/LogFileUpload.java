@@ -1,0 +1,144 @@
+package io.synap.logs.ingest.upload;
+
+import io.synap.logs.ingest.LogIngester;
+import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.IngestProblem;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/** Puts the lines of one file into the input of its project while they arrive. One thread runs it; others watch or cancel it. */
+final class LogFileUpload {
+    /** How long it waits for the worker when the backlog is full. */
+    private static final Duration ROOM_WAIT = Duration.ofSeconds(60);
+    /** The same before its first line, when the client can still repeat it. */
+    private static final Duration FIRST_ROOM_WAIT = Duration.ofSeconds(1);
+
+    /** Batches are appended when there are this many, or after this time. */
+    private static final int FLUSH_BATCHES = 8;
+
+    private static final int REFUSALS_MAX = 100;
+    private static final long FLUSH_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private final UploadedFileMetadata file;
+    private final LogIngester ingester;
+    private final LimitedInputStream sent;
+    private final long bytesMax;
+    private long addedLines;
+    private long lastOffset = -1;
+    private volatile long appendedLines;
+    /** Guarded by this. */
+    private boolean isCancelled;
+
+    LogFileUpload(LogProjectStore store, UploadedFileMetadata file, InputStream content) {
+        this.file = file;
+        this.ingester = new LogIngester(store, file.project(), file.id(), "upload");
+        this.bytesMax = store.settings().uploadBytesMax();
+        this.sent = new LimitedInputStream(content, bytesMax);
+    }
+
+    UploadedFileMetadata file() {
+        return file;
+    }
+
+    long bytes() {
+        return sent.bytes();
+    }
+
+    long lines() {
+        return appendedLines;
+    }
+
+    /** Only for the thread that runs it. */
+    long lastOffset() {
+        return lastOffset;
+    }
+
+    /** No line is appended after this has returned. */
+    synchronized void cancel() {
+        isCancelled = true;
+    }
+
+    /** Returns when all lines are on disk. If the file breaks off, the lines so far are kept. */
+    void run(MalwareScanner scanner) throws IOException {
+        // A small file has no later check.
+        ingester.requireCapacity(FIRST_ROOM_WAIT);
+        if (!scanner.isConfigured()) {
+            ingest(sent);
+            return;
+        }
+        try (UploadSpoolFile spool = new UploadSpoolFile()) {
+            spool.fill(sent);
+            scanner.check(spool);
+            ingest(spool.open());
+        }
+    }
+
+    private void ingest(InputStream content) throws IOException {
+        try (UploadedLogText text = new UploadedLogText(content, bytesMax)) {
+            read(text.lines());
+        } catch (IOException | SynapException broken) {
+            // Not after a failed append: its outcome can be unknown, and a second one would double the lines.
+            // An interrupted thread cannot wait for the disk.
+            if (addedLines > 0 && !Thread.currentThread().isInterrupted()) {
+                whenAdmitted(this::commit);
+            }
+            throw broken;
+        }
+        whenAdmitted(this::commit);
+    }
+
+    /** Other senders can fill the backlogs between the check and the append. That refusal stores nothing. */
+    private void whenAdmitted(Runnable append) {
+        for (int refusals = 0; refusals < REFUSALS_MAX; refusals++) {
+            if (ProjectRooms.unless(ErrorCode.TOO_MANY_REQUESTS, append)) {
+                return;
+            }
+            ingester.requireCapacity(ROOM_WAIT);
+        }
+        append.run();
+    }
+
+    private void read(LogLineReader lines) throws IOException {
+        long flushedNanos = System.nanoTime();
+        long cutLines = 0;
+        for (String line = lines.next(); line != null; line = lines.next()) {
+            int batches = ingester.pendingBatches();
+            ingester.add(RawLogLine.of(line));
+            ingester.count(IngestProblem.CUT, lines.cutLines() - cutLines);
+            cutLines = lines.cutLines();
+            addedLines++;
+            if (ingester.pendingBatches() > batches
+                    && (batches + 1 >= FLUSH_BATCHES || System.nanoTime() - flushedNanos > FLUSH_NANOS)) {
+                ingester.requireCapacity(ROOM_WAIT);
+                whenAdmitted(this::flush);
+                flushedNanos = System.nanoTime();
+            }
+        }
+    }
+
+    /** The last line has started a batch, and stays behind. */
+    private synchronized void flush() {
+        requireWanted();
+        ingester.flush();
+        appendedLines = addedLines - 1;
+    }
+
+    private synchronized void commit() {
+        requireWanted();
+        lastOffset = ingester.commit("", true);
+        appendedLines = addedLines;
+    }
+
+    private void requireWanted() {
+        if (isCancelled) {
+            throw new SynapException(ErrorCode.FILE_NOT_FOUND, "the file or its project was deleted during the upload");
+        }
+    }
+}

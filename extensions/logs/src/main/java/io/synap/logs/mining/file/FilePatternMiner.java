@@ -1,0 +1,92 @@
+package io.synap.logs.mining.file;
+
+import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.LogStreamParser;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.mining.pattern.PatternMiner;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Mines a whole log and writes the pattern of each line as CSV. Its memory does not depend on the size of the log. */
+public final class FilePatternMiner {
+    /**
+     * What was read.
+     *
+     * @param patterns including the evicted ones
+     * @param cutLines longer than {@link LogLineReader#LINE_BYTES_MAX}
+     */
+    public record Summary(long lines, long patterns, long evictedPatterns, long cutLines) {}
+
+    /** The parser learns from all lines of a call before it parses them, so the first call has many. */
+    private static final int FIRST_LINES_MAX = 5_000;
+
+    private static final int LINES_MAX = 500;
+    private static final int CHARS_MAX = 1 << 20;
+
+    private final LogLineReader reader;
+    private final LogStreamParser parser = new LogStreamParser("");
+    private final PatternAssignmentSpool assignments;
+    private final PatternMiner miner;
+    private long pattern;
+
+    private FilePatternMiner(LogLineReader reader, PatternAssignmentSpool assignments, long bytesMax) {
+        this.reader = reader;
+        this.assignments = assignments;
+        this.miner = new PatternMiner(bytesMax, assignments::ended);
+    }
+
+    /**
+     * Writes the header {@code line,pattern_id,template}, and then each line's number with the pattern that it has at the end of
+     * the log. The further lines of an entry, such as a stack trace, have the pattern of its first line.
+     *
+     * @param bytesMax about how much heap the patterns may use
+     */
+    public static Summary mine(InputStream log, OutputStream csv, long bytesMax) throws IOException {
+        try (PatternAssignmentSpool assignments = new PatternAssignmentSpool()) {
+            FilePatternMiner file = new FilePatternMiner(new LogLineReader(log), assignments, bytesMax);
+            file.readAll();
+            PatternMiner miner = file.miner;
+            miner.patterns().forEach(assignments::ended);
+            long lines = assignments.writeTo(csv);
+            return new Summary(
+                    lines, miner.patterns().size() + miner.evicted(), miner.evicted(), file.reader.cutLines());
+        } catch (UncheckedIOException failure) {
+            throw failure.getCause();
+        }
+    }
+
+    private void readAll() throws IOException {
+        List<RawLogLine> lines = new ArrayList<>();
+        long chars = 0;
+        int linesMax = FIRST_LINES_MAX;
+        for (String line = reader.next(); line != null; line = reader.next()) {
+            lines.add(RawLogLine.of(line));
+            chars += line.length();
+            if (lines.size() == linesMax || chars > CHARS_MAX) {
+                add(lines);
+                lines.clear();
+                chars = 0;
+                linesMax = LINES_MAX;
+            }
+        }
+        add(lines);
+    }
+
+    private void add(List<RawLogLine> lines) throws IOException {
+        // The result has no times, so any zone will do.
+        for (ParsedLogEntry entry : parser.parse(lines, ZoneOffset.UTC, System.currentTimeMillis())) {
+            if (!entry.continuation()) {
+                pattern = miner.add(entry.message(), 0).number();
+            }
+            for (int i = 0; i < entry.lines(); i++) {
+                assignments.line(pattern);
+            }
+        }
+    }
+}

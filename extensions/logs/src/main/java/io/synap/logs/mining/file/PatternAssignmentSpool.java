@@ -1,0 +1,145 @@
+package io.synap.logs.mining.file;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.synap.logs.mining.pattern.LogPattern;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Spools each line's pattern to temporary files. The last line of a log can change the pattern of the first, so nothing
+ * can be printed before the end. Confined to one thread.
+ */
+final class PatternAssignmentSpool implements Closeable {
+    private static final int BUFFER_BYTES = 64 << 10;
+    private static final int CACHED_ROWS = 1_024;
+    /** A spreadsheet would execute a field that starts with one of these. */
+    private static final String FORMULA_STARTS = "=+-@";
+
+    /** The number of each line's pattern. */
+    private final FileChannel lines = temporary();
+    /** For each number of a pattern, the offset and the length of its row; or its successor's number and a length of 0. */
+    private final FileChannel index = temporary();
+    /** The end of the CSV row of each pattern. */
+    private final FileChannel rows = temporary();
+
+    private final DataOutputStream lineOutput =
+            new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(lines), BUFFER_BYTES));
+    private final long[] cachedPatterns = new long[CACHED_ROWS];
+    private final byte[] @Nullable [] cachedRows = new byte[CACHED_ROWS][];
+    private long lineCount;
+    private long rowsEnd;
+
+    PatternAssignmentSpool() throws IOException {}
+
+    private static FileChannel temporary() throws IOException {
+        return FileChannel.open(Files.createTempFile("synap-logs", null), READ, WRITE, DELETE_ON_CLOSE);
+    }
+
+    void line(long pattern) throws IOException {
+        lineOutput.writeLong(pattern);
+        lineCount++;
+    }
+
+    /** Keeps a pattern that does not change any more. */
+    void ended(LogPattern pattern) {
+        long successor = pattern.current().number();
+        byte[] row = successor == pattern.number()
+                ? ("," + pattern.id() + "," + field(pattern.template()) + "\n").getBytes(UTF_8)
+                : new byte[0];
+        ByteBuffer entry =
+                entry().putLong(row.length == 0 ? successor : rowsEnd).putInt(row.length);
+        try {
+            write(index, pattern.number() * entry.capacity(), entry.flip());
+            write(rows, rowsEnd, ByteBuffer.wrap(row));
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+        rowsEnd += row.length;
+    }
+
+    private static ByteBuffer entry() {
+        return ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
+    }
+
+    /** A field of RFC 4180. */
+    private static String field(String text) {
+        String safe = !text.isEmpty() && FORMULA_STARTS.indexOf(text.charAt(0)) >= 0 ? "'" + text : text;
+        // Spreadsheets of many countries split at semicolons.
+        boolean needsQuotes = safe.contains(",") || safe.contains("\"") || safe.contains(";");
+        return needsQuotes ? '"' + safe.replace("\"", "\"\"") + '"' : safe;
+    }
+
+    /** Writes the CSV after all patterns have ended, and returns the number of lines. */
+    long writeTo(OutputStream csv) throws IOException {
+        lineOutput.flush();
+        DataInputStream patterns =
+                new DataInputStream(new BufferedInputStream(Channels.newInputStream(lines.position(0)), BUFFER_BYTES));
+        OutputStream out = new BufferedOutputStream(csv, BUFFER_BYTES);
+        out.write("line,pattern_id,template\n".getBytes(UTF_8));
+        for (long line = 1; line <= lineCount; line++) {
+            out.write(Long.toString(line).getBytes(UTF_8));
+            out.write(row(patterns.readLong()));
+        }
+        out.flush();
+        return lineCount;
+    }
+
+    private byte[] row(long pattern) throws IOException {
+        int slot = (int) (pattern % CACHED_ROWS);
+        byte[] row = cachedRows[slot];
+        if (row == null || cachedPatterns[slot] != pattern) {
+            long target = pattern;
+            int length = 0;
+            while (length == 0) {
+                ByteBuffer entry = entry();
+                read(index, target * entry.capacity(), entry);
+                target = entry.getLong(0);
+                length = entry.getInt(Long.BYTES);
+            }
+            row = new byte[length];
+            read(rows, target, ByteBuffer.wrap(row));
+            cachedPatterns[slot] = pattern;
+            cachedRows[slot] = row;
+        }
+        return row;
+    }
+
+    private static void write(FileChannel file, long offset, ByteBuffer bytes) throws IOException {
+        while (bytes.hasRemaining()) {
+            file.write(bytes, offset + bytes.position());
+        }
+    }
+
+    private static void read(FileChannel file, long offset, ByteBuffer bytes) throws IOException {
+        while (bytes.hasRemaining()) {
+            if (file.read(bytes, offset + bytes.position()) < 0) {
+                throw new EOFException("a temporary file is too short");
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (lines;
+                index;
+                rows) {
+            lineOutput.flush();
+        }
+    }
+}

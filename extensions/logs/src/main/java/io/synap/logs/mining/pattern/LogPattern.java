@@ -1,0 +1,170 @@
+package io.synap.logs.mining.pattern;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages of one log statement. When the {@link PatternMiner} finds that several patterns are one, the oldest stays and gets
+ * the wider template; the others lead to it. Confined to the miner's thread.
+ */
+public final class LogPattern {
+    /**
+     * What the miner needs to continue with a pattern.
+     *
+     * @param forms the hashes of the first messages that led to it
+     * @param contexts what it has taught {@link VariableContextHints}
+     */
+    @SuppressWarnings("ArrayRecordComponent") // It is only written and read.
+    record Stored(long number, int[] tokens, long[] forms, long[] contexts) {}
+
+    /** Further messages find the pattern by its tokens. */
+    private static final int FORMS_MAX = 32;
+
+    private static final int CONTEXTS_MAX = 16;
+
+    /** An estimate for the object, its array's header and its entries in the miner's lists. */
+    private static final int FIXED_BYTES = 136;
+
+    private final long id;
+    private final long number;
+    private final int[] tokens;
+    private String pieces;
+    private long[] forms = HashArrays.NONE;
+    private long[] contexts = HashArrays.NONE;
+    private @Nullable LogPattern successor;
+    private long lastUse;
+    private boolean pinned;
+    /** The size of {@link VariableContextHints} when the miner last looked for merges with it. */
+    private int comparedAt = -1;
+
+    /** 0 until it is needed. */
+    private int bytes;
+
+    LogPattern(MessageTokens first, long number) {
+        this.id = first.hash();
+        this.number = number;
+        this.tokens = first.toArray();
+        this.pieces = TokenizedTemplate.join(first.pieces());
+    }
+
+    LogPattern(long id, String pieces, Stored stored) {
+        this.id = id;
+        this.number = stored.number();
+        this.tokens = stored.tokens();
+        this.pieces = pieces;
+        this.forms = HashArrays.union(HashArrays.NONE, stored.forms(), FORMS_MAX);
+        this.contexts = HashArrays.union(HashArrays.NONE, stored.contexts(), CONTEXTS_MAX);
+    }
+
+    Stored stored() {
+        return new Stored(number, tokens, forms, contexts);
+    }
+
+    /** A p and 16 hexadecimal digits. They follow from the first message, so a pattern that is learned again has the same id. */
+    public String id() {
+        return HashArrays.toId(id);
+    }
+
+    /** How many patterns the miner had created before this one. */
+    public long number() {
+        return number;
+    }
+
+    /** The message with {@code <*>} for each variable. */
+    public String template() {
+        return TokenizedTemplate.template(pieces);
+    }
+
+    /** The pattern that has this one's messages: itself, or the one that it was merged into. */
+    public LogPattern current() {
+        LogPattern current = this;
+        while (current.successor != null) {
+            current = current.successor;
+        }
+        return current;
+    }
+
+    int[] tokens() {
+        return tokens;
+    }
+
+    long lastUse() {
+        return lastUse;
+    }
+
+    void used(long time) {
+        lastUse = time;
+    }
+
+    long hash() {
+        return id;
+    }
+
+    /** As {@link TokenizedTemplate} has them. */
+    String pieces() {
+        return pieces;
+    }
+
+    long[] forms() {
+        return forms;
+    }
+
+    void reachedBy(long hash) {
+        forms = hash == id ? forms : HashArrays.with(forms, hash, FORMS_MAX);
+    }
+
+    void taught(long context) {
+        contexts = HashArrays.with(contexts, context, CONTEXTS_MAX);
+    }
+
+    int taughtCount() {
+        return contexts.length;
+    }
+
+    int comparedAt() {
+        return comparedAt;
+    }
+
+    void compared(int contextCount) {
+        comparedAt = contextCount;
+    }
+
+    boolean isPinned() {
+        return pinned;
+    }
+
+    /** The miner neither widens nor merges a pinned pattern. */
+    void pin(boolean wanted) {
+        pinned = wanted;
+    }
+
+    /** The positions that have {@link MessageTokens#ANY}, as bits. */
+    long wildcards() {
+        long wildcards = 0;
+        for (int i = 0; i < tokens.length; i++) {
+            wildcards |= tokens[i] == MessageTokens.ANY ? 1L << i : 0;
+        }
+        return wildcards;
+    }
+
+    /** Without its forms. */
+    long bytes() {
+        bytes = bytes > 0 ? bytes : FIXED_BYTES + Integer.BYTES * tokens.length + PatternStrings.bytes(pieces);
+        return bytes;
+    }
+
+    void mergeInto(LogPattern older) {
+        successor = older;
+        older.reachedBy(id);
+        older.forms = HashArrays.union(older.forms, forms, FORMS_MAX);
+        older.contexts = HashArrays.union(older.contexts, contexts, CONTEXTS_MAX);
+    }
+
+    /** Lets the tokens vary at the positions whose bits are set. */
+    void widen(long positions) {
+        for (long rest = positions; rest != 0; rest &= rest - 1) {
+            tokens[Long.numberOfTrailingZeros(rest)] = MessageTokens.ANY;
+        }
+        pieces = TokenizedTemplate.replace(pieces, positions, MessageTokens.PLACEHOLDER);
+        bytes = 0;
+    }
+}

@@ -1,0 +1,218 @@
+package io.synap.logs.mining.pattern;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The distribution of a variable's numeric values. The key of a bucket is a float without its lowest bits; one more is
+ * dropped when there are too many buckets. Confined to one thread.
+ */
+final class NumericValueHistogram {
+    /** @param unit ms, bytes, % or empty */
+    record Shown(long count, String unit, Number min, Number max, Number mean, Number p50, Number p90, Number p99) {}
+
+    private record Unit(String base, double factor) {}
+
+    private static final int BUCKETS_MAX = 64;
+    /** A double holds them exactly. Longer numbers are ids. */
+    private static final int DIGITS_MAX = 15;
+
+    private static final int UNIT_CHARS_MAX = 7;
+    private static final Unit PLAIN = new Unit("", 1);
+    private static final Map<String, Unit> UNITS = units();
+
+    private final SortedCountMap buckets = new SortedCountMap();
+    private String unit = "";
+    private long count;
+    private double min = Double.MAX_VALUE;
+    private double max = -Double.MAX_VALUE;
+    private double sum;
+    private int droppedBits;
+
+    private static Map<String, Unit> units() {
+        Map<String, Unit> units = new HashMap<>(Map.of("%", new Unit("%", 1)));
+        Map.of("ns", 1e-6, "us", 1e-3, "µs", 1e-3, "ms", 1.0, "s", 1e3, "sec", 1e3, "secs", 1e3)
+                .forEach((name, factor) -> units.put(name, new Unit("ms", factor)));
+        for (String name : new String[] {"b", "byte", "bytes"}) {
+            units.put(name, new Unit("bytes", 1));
+        }
+        for (int power = 1; power <= 4; power++) {
+            char prefix = "kmgt".charAt(power - 1);
+            units.put(prefix + "b", new Unit("bytes", Math.pow(1000, power)));
+            units.put(prefix + "ib", new Unit("bytes", Math.pow(1024, power)));
+        }
+        return Map.copyOf(units);
+    }
+
+    /**
+     * Counts a value if it is a decimal number with the same kind of unit as those before.
+     *
+     * @param numbers null before the first number
+     */
+    static @Nullable NumericValueHistogram add(@Nullable NumericValueHistogram numbers, String value, long times) {
+        NumericVariableValue quantity = parse(value);
+        if (quantity == null || (numbers != null && !numbers.unit.equals(quantity.unit()))) {
+            return numbers;
+        }
+        NumericValueHistogram all = numbers == null ? new NumericValueHistogram() : numbers;
+        all.unit = quantity.unit();
+        all.add(quantity.amount(), times);
+        return all;
+    }
+
+    static @Nullable NumericVariableValue parse(String value) {
+        boolean isNegative = value.startsWith("-");
+        long digits = 0;
+        int digitCount = 0;
+        double divisor = 0;
+        int next = isNegative ? 1 : 0;
+        for (; next < value.length(); next++) {
+            char each = value.charAt(next);
+            if (each >= '0' && each <= '9') {
+                // Further decimal places do not matter.
+                if (divisor == 0 || digitCount < DIGITS_MAX) {
+                    digits = digits * 10 + (each - '0');
+                    digitCount++;
+                    divisor *= 10;
+                }
+            } else if (each == '.' && divisor == 0) {
+                divisor = 1;
+            } else {
+                break;
+            }
+        }
+        Unit unit = digitCount == 0 || digitCount > DIGITS_MAX ? null : unit(value, next);
+        return unit == null
+                ? null
+                : new NumericVariableValue(
+                        (isNegative ? -digits : digits) * unit.factor() / Math.max(1, divisor), unit.base());
+    }
+
+    private static @Nullable Unit unit(String value, int from) {
+        if (from == value.length()) {
+            return PLAIN;
+        }
+        int start = value.charAt(from) == ' ' ? from + 1 : from;
+        return value.length() - start > UNIT_CHARS_MAX
+                ? null
+                : UNITS.get(value.substring(start).toLowerCase(Locale.ROOT));
+    }
+
+    private void add(double value, long times) {
+        count += times;
+        min = Math.min(min, value);
+        max = Math.max(max, value);
+        sum += value * (double) times;
+        addBucket(ordered(Float.floatToIntBits((float) value)), times);
+    }
+
+    /** Gives the bits of floats the order of their values, and back. */
+    private static int ordered(int bits) {
+        return bits < 0 ? bits ^ Integer.MAX_VALUE : bits;
+    }
+
+    private void addBucket(int bits, long times) {
+        buckets.add(bits >> droppedBits, times);
+        while (buckets.size() > BUCKETS_MAX) {
+            dropBit();
+        }
+    }
+
+    private void dropBit() {
+        buckets.halve();
+        droppedBits++;
+    }
+
+    void addAll(NumericValueHistogram other) {
+        if (!unit.equals(other.unit)) {
+            return;
+        }
+        count += other.count;
+        min = Math.min(min, other.min);
+        max = Math.max(max, other.max);
+        sum += other.sum;
+        while (droppedBits < other.droppedBits) {
+            dropBit();
+        }
+        for (int i = 0; i < other.buckets.size(); i++) {
+            addBucket(other.buckets.key(i) << other.droppedBits, other.buckets.count(i));
+        }
+    }
+
+    long count() {
+        return count;
+    }
+
+    Shown shown() {
+        return new Shown(
+                count,
+                unit,
+                rounded(min, DIGITS_MAX),
+                rounded(max, DIGITS_MAX),
+                rounded(sum / (double) count, DIGITS_MAX - 3),
+                quantile(0.5),
+                quantile(0.9),
+                quantile(0.99));
+    }
+
+    private Number quantile(double share) {
+        int index = 0;
+        double rank = share * (double) count;
+        for (; index < buckets.size() - 1 && rank > (double) buckets.count(index); index++) {
+            rank -= (double) buckets.count(index);
+        }
+        int low = buckets.key(index) << droppedBits;
+        int within = (int) (((1 << droppedBits) - 1) * rank / (double) buckets.count(index));
+        // Zero has a bucket of its own, because no number in a log is nearly as small.
+        float value = Float.intBitsToFloat(ordered(low == 0 ? 0 : low + within));
+        return rounded(Math.clamp(rounded(value, 7).doubleValue(), min, max), DIGITS_MAX);
+    }
+
+    /** Whole numbers are shown without a point. */
+    private static Number rounded(double value, int digits) {
+        double rounded = new BigDecimal(value, new MathContext(digits)).doubleValue();
+        if (rounded == Math.rint(rounded) && Math.abs(rounded) < 1e18) {
+            return (long) rounded;
+        }
+        return rounded;
+    }
+
+    int bytes() {
+        return 56 + buckets.bytes();
+    }
+
+    void write(JsonGenerator json) throws IOException {
+        json.writeStartArray();
+        json.writeString(unit);
+        json.writeNumber(count);
+        for (double each : new double[] {min, max, sum}) {
+            if (each == Math.rint(each) && Math.abs(each) < 1e18) {
+                json.writeNumber((long) each);
+            } else {
+                json.writeNumber(each);
+            }
+        }
+        json.writeNumber(droppedBits);
+        buckets.write(json);
+        json.writeEndArray();
+    }
+
+    static NumericValueHistogram read(JsonNode json) {
+        NumericValueHistogram numbers = new NumericValueHistogram();
+        numbers.unit = json.path(0).asText();
+        numbers.count = json.path(1).longValue();
+        numbers.min = json.path(2).doubleValue();
+        numbers.max = json.path(3).doubleValue();
+        numbers.sum = json.path(4).doubleValue();
+        numbers.droppedBits = json.path(5).intValue();
+        numbers.buckets.read(json.path(6));
+        return numbers;
+    }
+}

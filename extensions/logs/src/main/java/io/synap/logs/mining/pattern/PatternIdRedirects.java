@@ -1,0 +1,46 @@
+package io.synap.logs.mining.pattern;
+
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+
+/** Collects the ids that redirect to other patterns. Confined to one thread. */
+final class PatternIdRedirects {
+    /** @param mergedInto empty if the pattern is in no merge */
+    private record Links(String mergedInto, List<String> formerIds) {}
+
+    private final Map<String, Links> linked = new HashMap<>();
+    /** The ids of all patterns, as numbers to save heap. */
+    private final LongStream.Builder ids = LongStream.builder();
+
+    /** Returns its argument. A later form of a pattern replaces an earlier one. */
+    StoredPattern.Head add(StoredPattern.Head head) {
+        boolean hasLinks = head.editsOrNone().inMerge() || !head.formerIds().isEmpty();
+        linked.compute(
+                head.id(), (_, _) -> hasLinks ? new Links(head.editsOrNone().mergedInto(), head.formerIds()) : null);
+        ids.add(number(head.id()));
+        return head;
+    }
+
+    private static long number(String id) {
+        return Long.parseUnsignedLong(id, 1, id.length(), 16);
+    }
+
+    /** The present id for each id that was replaced or merged. It can be called once. */
+    Map<String, String> byFormerId() {
+        Map<String, String> successors = new HashMap<>();
+        long[] present = ids.build().sorted().toArray();
+        linked.forEach((own, links) -> {
+            String id = links.mergedInto().isEmpty() ? own : links.mergedInto();
+            links.formerIds().stream()
+                    .filter(former -> Arrays.binarySearch(present, number(former)) < 0)
+                    .forEach(former -> successors.put(former, id));
+            if (!id.equals(own)) {
+                successors.put(own, id);
+            }
+        });
+        return successors;
+    }
+}

@@ -1,0 +1,239 @@
+package io.synap.logs.mining.pattern;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Groups messages into patterns, one message at a time, with nothing known beforehand. The same messages in the same order give
+ * the same patterns. Its memory is bounded: it evicts the patterns that were not seen for the longest time. Confined to one thread.
+ */
+public final class PatternMiner {
+    /** The heap that an entry of {@link #byTokens} takes. */
+    private static final int ENTRY_BYTES = 60;
+
+    private static final int LAYOUT_BYTES = 140;
+
+    private final long bytesMax;
+    private final Consumer<LogPattern> ended;
+    private final VariableMasker masker = new VariableMasker();
+    private final VariableContextHints contexts = new VariableContextHints();
+    private final Set<LogPattern> patterns = new LinkedHashSet<>();
+    /** By the hash of a message's tokens, so that most messages need one lookup, and by that of a pattern's own. */
+    private final Map<Long, LogPattern> byTokens = new HashMap<>();
+
+    private final Map<Long, PatternMergeGroup> byLayout = new HashMap<>();
+    private long patternBytes;
+    /** Merged patterns stay in {@link #byTokens} until the next eviction. */
+    private long mergedBytes;
+
+    private long messages;
+    private long created;
+    private long evicted;
+
+    /**
+     * @param bytesMax about how much heap it may use
+     * @param ended gets each pattern that is merged into another one, or evicted; that pattern does not change afterwards
+     */
+    public PatternMiner(long bytesMax, Consumer<LogPattern> ended) {
+        this.bytesMax = bytesMax;
+        this.ended = ended;
+    }
+
+    /**
+     * Returns the pattern of a message. Later messages can merge it into another one, see {@link LogPattern#current}.
+     *
+     * @param start where the message starts in the line
+     */
+    public LogPattern add(String line, int start) {
+        return add(masker.mask(line, start));
+    }
+
+    LogPattern add(MessageTokens tokens) {
+        Long hash = tokens.hash();
+        LogPattern pattern = byTokens.get(hash);
+        if (pattern == null) {
+            if (bytes() > bytesMax) {
+                evictOldest();
+            }
+            pattern = learn(tokens).current();
+            pattern.reachedBy(hash);
+            byTokens.put(hash, pattern);
+        }
+        pattern = pattern.current();
+        if (pattern.comparedAt() != contexts.size()) {
+            // What other patterns have taught since can suffice for a merge.
+            pattern = mergeAll(pattern, neighbours(pattern.tokens()));
+        }
+        pattern.used(++messages);
+        return pattern;
+    }
+
+    /** The tokens of a message, which are valid until the next one. */
+    MessageTokens mask(String message) {
+        return masker.mask(message, 0);
+    }
+
+    /** Continues with a pattern that another miner has learned. */
+    LogPattern restore(long id, String pieces, LogPattern.Stored stored) {
+        LogPattern pattern = new LogPattern(id, pieces, stored);
+        created = Math.max(created, pattern.number() + 1);
+        patterns.add(pattern);
+        patternBytes += pattern.bytes();
+        neighbours(pattern.tokens()).add(pattern);
+        index(pattern);
+        for (long context : stored.contexts()) {
+            var _ = contexts.add(context);
+        }
+        return pattern;
+    }
+
+    /** About how much heap it uses. */
+    long bytes() {
+        return patternBytes
+                + mergedBytes
+                + (long) (byTokens.size() + contexts.size()) * ENTRY_BYTES
+                + (long) byLayout.size() * LAYOUT_BYTES;
+    }
+
+    /** About how much it would use after an eviction of nothing. */
+    long bytesKept() {
+        return patterns.stream().mapToLong(PatternMiner::bytesKept).sum()
+                + (long) contexts.size() * ENTRY_BYTES
+                + (long) byLayout.size() * LAYOUT_BYTES;
+    }
+
+    static long bytesKept(LogPattern pattern) {
+        return pattern.bytes() + (pattern.forms().length + (pattern.wildcards() == 0 ? 1L : 2L)) * ENTRY_BYTES;
+    }
+
+    /** The patterns that were neither merged nor evicted, the oldest first. */
+    public Collection<LogPattern> patterns() {
+        return Collections.unmodifiableSet(patterns);
+    }
+
+    /** How many patterns were evicted. */
+    public long evicted() {
+        return evicted;
+    }
+
+    private LogPattern learn(MessageTokens tokens) {
+        int[] values = tokens.toArray();
+        List<int[]> simpler = tokens.simpler();
+        for (int[] each : simpler) {
+            LogPattern known = byTokens.get(MessageTokens.hash(each, each.length));
+            if (known != null) {
+                return known;
+            }
+        }
+        LogPattern pattern = match(values);
+        if (pattern != null) {
+            contexts.learnValues(pattern, values, pattern.wildcards());
+        }
+        for (int i = 0; pattern == null && i < simpler.size(); i++) {
+            pattern = match(simpler.get(i));
+        }
+        if (pattern != null) {
+            return pattern;
+        }
+        PatternMergeGroup neighbours = neighbours(values);
+        pattern = new LogPattern(tokens, created++);
+        patterns.add(pattern);
+        patternBytes += pattern.bytes();
+        neighbours.add(pattern);
+        return mergeAll(pattern, neighbours);
+    }
+
+    private LogPattern mergeAll(LogPattern first, PatternMergeGroup neighbours) {
+        LogPattern pattern = first;
+        // Each merge removes a pattern, and can make the next one possible.
+        for (PatternMergeGroup.Merge merge; (merge = neighbours.mergeWith(pattern, contexts)) != null; ) {
+            pattern = merge(merge, neighbours);
+        }
+        pattern.compared(contexts.size());
+        return pattern;
+    }
+
+    private @Nullable LogPattern match(int[] tokens) {
+        PatternMergeGroup neighbours = byLayout.get(PatternMergeGroup.layout(tokens));
+        return neighbours == null ? null : neighbours.match(tokens, byTokens);
+    }
+
+    private PatternMergeGroup neighbours(int[] tokens) {
+        return byLayout.computeIfAbsent(PatternMergeGroup.layout(tokens), layout -> new PatternMergeGroup());
+    }
+
+    /** Lets messages find a pattern. Its first message always does, so no other pattern gets its id. */
+    private void index(LogPattern pattern) {
+        byTokens.put(pattern.hash(), pattern);
+        for (long form : pattern.forms()) {
+            byTokens.putIfAbsent(form, pattern);
+        }
+        if (pattern.wildcards() != 0) {
+            byTokens.put(MessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
+            neighbours(pattern.tokens()).addWildcards(pattern.wildcards());
+        }
+    }
+
+    private LogPattern merge(PatternMergeGroup.Merge merge, PatternMergeGroup neighbours) {
+        LogPattern oldest = Collections.min(merge.patterns(), Comparator.comparingLong(LogPattern::number));
+        for (LogPattern each : merge.patterns()) {
+            contexts.learnValues(oldest, each.tokens(), merge.positions());
+            patternBytes -= each.bytes();
+            neighbours.remove(each);
+            if (each.wildcards() != 0) {
+                byTokens.remove(MessageTokens.hash(each.tokens(), each.tokens().length));
+            }
+            if (each != oldest) {
+                mergedBytes += each.bytes();
+                each.mergeInto(oldest);
+                end(each);
+            }
+        }
+        oldest.widen(merge.positions());
+        patternBytes += oldest.bytes();
+        neighbours.add(oldest);
+        index(oldest);
+        if (Long.bitCount(merge.positions()) == 1 && merge.patterns().size() > 2) {
+            contexts.learn(oldest, Long.numberOfTrailingZeros(merge.positions()));
+        }
+        return oldest;
+    }
+
+    private void end(LogPattern pattern) {
+        patterns.remove(pattern);
+        ended.accept(pattern);
+    }
+
+    /** Frees a quarter of the memory at once, so that the sorting is rare. */
+    private void evictOldest() {
+        List<LogPattern> byAge = new ArrayList<>(patterns);
+        byAge.sort(Comparator.comparingLong(LogPattern::lastUse));
+        int count = 0;
+        for (long excess = bytesKept() - bytesMax / 4 * 3; excess > 0 && count < byAge.size(); count++) {
+            excess -= bytesKept(byAge.get(count));
+        }
+        evict(byAge.subList(0, count));
+    }
+
+    /** Forgets these patterns, and the messages that can find their pattern again by its tokens. */
+    void evict(List<LogPattern> victims) {
+        for (LogPattern each : victims) {
+            patternBytes -= each.bytes();
+            evicted++;
+            end(each);
+        }
+        byLayout.values().removeIf(neighbours -> !neighbours.retain(patterns));
+        byTokens.clear();
+        mergedBytes = 0;
+        patterns.forEach(this::index);
+    }
+}

@@ -1,0 +1,38 @@
+package io.synap.logs.mining.pattern;
+
+import io.synap.logs.parse.CharScanner;
+
+/** Truncates, hashes and sizes the strings of patterns. */
+final class PatternStrings {
+    private static final int STRING_BYTES = 40;
+
+    private PatternStrings() {}
+
+    /** A part of a text. If it is too long, its start and an ellipsis. */
+    static String cut(String text, int from, int to, int charsMax) {
+        if (to - from <= charsMax) {
+            return text.substring(from, to);
+        }
+        return CharScanner.cut(text.substring(from, from + charsMax), charsMax - 3) + "...";
+    }
+
+    /** Ids and stored statistics follow from it, so this function must never change. */
+    static long hash(long seed, String text) {
+        long hash = seed ^ 0xCBF29CE484222325L;
+        for (int i = 0; i < text.length(); i++) {
+            hash = (hash ^ text.charAt(i)) * 0x100000001B3L;
+        }
+        hash = (hash ^ hash >>> 32) * 0x9E3779B97F4A7C15L;
+        hash = (hash ^ hash >>> 29) * 0xBF58476D1CE4E5B9L;
+        return hash ^ hash >>> 32;
+    }
+
+    /** The heap that it takes. */
+    static int bytes(String text) {
+        int all = 0;
+        for (int i = 0; i < text.length(); i++) {
+            all |= text.charAt(i);
+        }
+        return STRING_BYTES + text.length() * (all > 0xFF ? 2 : 1);
+    }
+}

@@ -1,0 +1,71 @@
+package io.synap.logs.mining.pattern;
+
+import io.synap.logs.parse.LogEntryLevel;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pattern as lists show it. Immutable.
+ *
+ * @param firstSeenMs null if it has no entries, as an edited one can after the records were mined again
+ * @param severity the most severe of its levels
+ * @param levels how many entries had each
+ * @param merged whether a user has merged it from several
+ * @param splitVariable the variable at which a user has split it, from 1
+ * @param splitFrom the id of the pattern whose split has made it
+ */
+public record PatternSummary(
+        String id,
+        String template,
+        @Nullable String name,
+        long count,
+        @Nullable Long firstSeenMs,
+        @Nullable Long lastSeenMs,
+        String severity,
+        Map<String, Long> levels,
+        boolean ignored,
+        boolean merged,
+        @Nullable Long splitVariable,
+        @Nullable String splitFrom) {
+    /** The least severe first. */
+    public static final List<String> LEVELS =
+            Arrays.stream(LogEntryLevel.values()).map(LogEntryLevel::text).toList();
+
+    /** @param parts one, or those of a merged pattern */
+    static PatternSummary of(List<StoredPattern.Head> parts) {
+        StoredPattern.Head head = parts.getFirst();
+        Map<String, Long> levels = new LinkedHashMap<>();
+        long count = 0;
+        long first = Long.MAX_VALUE;
+        long last = 0;
+        for (StoredPattern.Head each : parts) {
+            head = each.id().equals(each.editsOrNone().mergedInto()) ? each : head;
+            each.levels().forEach((level, times) -> levels.merge(level, times, Long::sum));
+            count += each.count();
+            first = each.count() == 0 ? first : Math.min(first, each.firstSeenMs());
+            last = Math.max(last, each.lastSeenMs());
+        }
+        int severity = LEVELS.size() - 1;
+        while (severity > 0 && !levels.containsKey(LEVELS.get(severity))) {
+            severity--;
+        }
+        PatternEditState edits = head.editsOrNone();
+        return new PatternSummary(
+                head.id(),
+                edits.inMerge() ? edits.mergedTemplate() : TokenizedTemplate.template(head.pieces()),
+                edits.name().isEmpty() ? null : edits.name(),
+                count,
+                count == 0 ? null : first,
+                count == 0 ? null : last,
+                LEVELS.get(severity),
+                // Most patterns have one level, and such a map takes a tenth of the heap.
+                levels.size() > 1 ? levels : Map.copyOf(levels),
+                edits.ignored(),
+                edits.inMerge(),
+                edits.splitVariable() == 0 ? null : (long) edits.splitVariable(),
+                head.splitFrom().isEmpty() ? null : head.splitFrom());
+    }
+}

@@ -1,0 +1,158 @@
+package io.synap.logs.mining.pattern;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts over time, in a bounded number of buckets. An entry counts in a minute; when there are too many minutes, some
+ * become an hour, and so on. Entries have three lanes by the distance of their time from their receipt, and no lane
+ * takes capacity from another. So wrong clocks and old files leave the present as it is. Confined to one thread.
+ */
+final class PatternTimeline {
+    /** Buckets can overlap, but each entry is in one. */
+    record Bucket(long startMs, long widthMs, long count) {}
+
+    /** More than any two time zones differ. */
+    static final long NEAR_MILLIS = Duration.ofHours(27).toMillis();
+
+    private static final long MINUTE_MILLIS = 60_000;
+    private static final long AHEAD_MILLIS = 5 * MINUTE_MILLIS;
+
+    /** A minute, an hour, a day, 30 days, 360 days, and a century, of which an int holds 42. */
+    private static final int[] WIDTH_MINUTES = {1, 60, 1_440, 43_200, 518_400, 51_840_000};
+
+    private static final int[] BUCKETS_MAX = {150, 90, 75, 30, 15, Integer.MAX_VALUE};
+    private static final int TIERS = WIDTH_MINUTES.length;
+
+    /** The oldest buckets of these lanes become wider. */
+    private static final int PRESENT = 0;
+
+    private static final int AHEAD = 1;
+    /** The buckets with the fewest entries become wider, because stray times are few and a file has many. */
+    private static final int FAR = 2;
+
+    /** By lane and tier. */
+    private final @Nullable SortedCountMap[] tiers = new SortedCountMap[(FAR + 1) * TIERS];
+
+    void add(long timeMillis, long receivedMillis) {
+        long ahead = timeMillis - receivedMillis;
+        int lane = ahead < -NEAR_MILLIS || ahead > NEAR_MILLIS ? FAR : ahead > AHEAD_MILLIS ? AHEAD : PRESENT;
+        int minute = Math.clamp(timeMillis / MINUTE_MILLIS, 0, Integer.MAX_VALUE);
+        SortedCountMap hours = tiers[lane * TIERS + 1];
+        if (hours != null && hours.find(minute / WIDTH_MINUTES[1]) >= 0) {
+            hours.add(minute / WIDTH_MINUTES[1], 1);
+        } else {
+            add(lane * TIERS, minute, 1);
+        }
+    }
+
+    private void add(int index, int key, long count) {
+        SortedCountMap buckets = tier(index);
+        buckets.add(key, count);
+        int tier = index % TIERS;
+        if (buckets.size() <= BUCKETS_MAX[tier]) {
+            return;
+        }
+        int ratio = WIDTH_MINUTES[tier + 1] / WIDTH_MINUTES[tier];
+        while (buckets.size() > BUCKETS_MAX[tier] / 5 * 4) {
+            int from = index / TIERS == FAR ? lightest(buckets, ratio) : 0;
+            int wider = buckets.key(from) / ratio;
+            add(index + 1, wider, buckets.remove(from, groupEnd(buckets, from, ratio)));
+        }
+    }
+
+    /** The first of the buckets that make the wider one with the fewest entries. */
+    private static int lightest(SortedCountMap buckets, int ratio) {
+        int lightest = 0;
+        long least = Long.MAX_VALUE;
+        for (int from = 0, to; from < buckets.size() && least > 1; from = to) {
+            to = groupEnd(buckets, from, ratio);
+            long sum = 0;
+            for (int i = from; i < to; i++) {
+                sum += buckets.count(i);
+            }
+            if (sum < least) {
+                least = sum;
+                lightest = from;
+            }
+        }
+        return lightest;
+    }
+
+    private static int groupEnd(SortedCountMap buckets, int from, int ratio) {
+        long limit = (buckets.key(from) / ratio + 1L) * ratio;
+        int to = from + 1;
+        while (to < buckets.size() && buckets.key(to) < limit) {
+            to++;
+        }
+        return to;
+    }
+
+    private SortedCountMap tier(int index) {
+        SortedCountMap buckets = tiers[index];
+        if (buckets == null) {
+            buckets = new SortedCountMap();
+            tiers[index] = buckets;
+        }
+        return buckets;
+    }
+
+    void addAll(PatternTimeline other) {
+        for (int index = 0; index < tiers.length; index++) {
+            SortedCountMap buckets = other.tiers[index];
+            for (int i = 0; buckets != null && i < buckets.size(); i++) {
+                add(index, buckets.key(i), buckets.count(i));
+            }
+        }
+    }
+
+    /** Those with entries, the earliest first. */
+    List<Bucket> buckets() {
+        Map<Bucket, Long> counts =
+                new TreeMap<>(Comparator.comparingLong(Bucket::startMs).thenComparingLong(each -> -each.widthMs()));
+        for (int index = 0; index < tiers.length; index++) {
+            SortedCountMap buckets = tiers[index];
+            long width = WIDTH_MINUTES[index % TIERS] * MINUTE_MILLIS;
+            for (int i = 0; buckets != null && i < buckets.size(); i++) {
+                counts.merge(new Bucket(buckets.key(i) * width, width, 0), buckets.count(i), Long::sum);
+            }
+        }
+        List<Bucket> all = new ArrayList<>();
+        counts.forEach((span, count) -> all.add(new Bucket(span.startMs(), span.widthMs(), count)));
+        return all;
+    }
+
+    int bytes() {
+        int bytes = 104;
+        for (SortedCountMap each : tiers) {
+            bytes += each == null ? 0 : each.bytes();
+        }
+        return bytes;
+    }
+
+    /** An array with the index and the buckets of each tier in use. */
+    void write(JsonGenerator json) throws IOException {
+        json.writeStartArray();
+        for (int index = 0; index < tiers.length; index++) {
+            if (tiers[index] != null) {
+                json.writeNumber(index);
+                tier(index).write(json);
+            }
+        }
+        json.writeEndArray();
+    }
+
+    void read(JsonNode json) {
+        for (int i = 0; i < json.size(); i += 2) {
+            tier(json.path(i).intValue()).read(json.path(i + 1));
+        }
+    }
+}

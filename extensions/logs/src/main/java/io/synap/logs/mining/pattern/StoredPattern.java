@@ -1,0 +1,74 @@
+package io.synap.logs.mining.pattern;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.ObjectReader;
+import io.synap.extension.text.SnakeCaseJson;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pattern as it is stored. The parts of a merged pattern are stored one by one, so that the merge can be undone. Immutable.
+ *
+ * @param mined null for a pattern that a split has made
+ * @param statistics as {@link PatternStatistics#compress} gives them
+ */
+@SuppressWarnings("ArrayRecordComponent") // It is only written and read.
+record StoredPattern(Head head, LogPattern.@Nullable Stored mined, byte[] statistics) {
+    /**
+     * What lists need. It comes first, so that they need not read the rest.
+     *
+     * @param pieces as {@link TokenizedTemplate} has them
+     * @param formerIds of the patterns that it has replaced
+     * @param splitFrom the id of the pattern whose split has made it; else empty
+     */
+    record Head(
+            String id,
+            String pieces,
+            long count,
+            long firstSeenMs,
+            long lastSeenMs,
+            Map<String, Long> levels,
+            List<String> formerIds,
+            String splitFrom,
+            @Nullable PatternEditState edits) {
+        PatternEditState editsOrNone() {
+            return Objects.requireNonNullElse(edits, PatternEditState.NONE);
+        }
+    }
+
+    private static final ObjectReader HEAD = SnakeCaseJson.MAPPER.readerFor(Head.class);
+
+    static StoredPattern read(byte[] stored) {
+        return SnakeCaseJson.read(stored, StoredPattern.class);
+    }
+
+    /** It ends with a line feed. A room then hands it out as text, and does not parse it at each reading. */
+    byte[] write() {
+        byte[] json = SnakeCaseJson.write(this);
+        byte[] line = Arrays.copyOf(json, json.length + 1);
+        line[json.length] = '\n';
+        return line;
+    }
+
+    static Head readHead(byte[] stored) {
+        try (JsonParser json = SnakeCaseJson.MAPPER.createParser(stored)) {
+            json.nextToken();
+            while (json.nextToken() == JsonToken.FIELD_NAME) {
+                json.nextToken();
+                if (json.currentName().equals("head")) {
+                    return HEAD.readValue(json);
+                }
+                json.skipChildren();
+            }
+            throw new IOException("a stored pattern has no head");
+        } catch (IOException damaged) {
+            throw new UncheckedIOException(damaged);
+        }
+    }
+}

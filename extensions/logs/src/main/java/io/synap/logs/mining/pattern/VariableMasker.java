@@ -1,0 +1,436 @@
+package io.synap.logs.mining.pattern;
+
+import io.synap.logs.parse.KeywordSet;
+
+/**
+ * Splits a message into {@link MessageTokens} and recognizes what looks like a variable: numbers, ids, times, addresses, paths and
+ * quoted text. It also marks the words that are probably values. It reads each character a bounded number of times.
+ * Confined to one thread.
+ */
+final class VariableMasker {
+    /** The rest of a longer message does not change its pattern. */
+    static final int CHARS_MAX = 4_096;
+
+    private static final int QUOTED_CHARS_MAX = 200;
+    private static final int WORD_CHARS_MAX = 120;
+    private static final int PHRASE_CHARS_MAX = 80;
+
+    private static final int LETTER = 1;
+    private static final int DIGIT = 2;
+    /** A letter or sign that no hexadecimal number has. */
+    private static final int NOT_HEX = 4;
+    /** Joins the parts of a name. */
+    private static final int JOINT = 8;
+
+    private static final int[] KINDS = kinds();
+    private static final KeywordSet UNITS =
+            new KeywordSet("b kb mb gb tb kib mib gib tib byte bytes ns us ms s sec secs %");
+    private static final KeywordSet ZONES =
+            new KeywordSet("utc gmt cet cest est edt cst cdt mst mdt pst pdt bst ist jst am pm");
+    private static final KeywordSet FAILURES = new KeywordSet(
+            "not cannot unable invalid error errors fail fails failed failure exception reason cause because");
+
+    private final MessageTokens tokens = new MessageTokens();
+    private String line = "";
+    private int start;
+    private int end;
+    private boolean hasNames;
+    /** Whether names with dots are words, because the message has no others. */
+    private boolean keepsNames;
+
+    /** Whether a word so far says that something has gone wrong. */
+    private boolean hasFailure;
+    /** Whether a word so far ends with a small letter. */
+    private boolean hasLowerCase;
+
+    private int openBrackets;
+
+    private static int[] kinds() {
+        int[] kinds = new int[128];
+        for (char each = 0; each < kinds.length; each++) {
+            if (Character.isDigit(each)) {
+                kinds[each] = DIGIT;
+            } else if (Character.isLetter(each)) {
+                kinds[each] = LETTER | (Character.digit(each, 16) < 0 ? NOT_HEX : 0);
+            } else if ("./\\@".indexOf(each) >= 0) {
+                kinds[each] = JOINT | NOT_HEX;
+            } else if ("_-+$#%*~&!?^`".indexOf(each) >= 0) {
+                kinds[each] = NOT_HEX;
+            }
+        }
+        return kinds;
+    }
+
+    /** The kind of a character of a word; 0 for others. */
+    private static int kind(char character) {
+        if (character < KINDS.length) {
+            return KINDS[character];
+        }
+        int type = Character.getType(character);
+        boolean isAccent = type == Character.NON_SPACING_MARK || type == Character.COMBINING_SPACING_MARK;
+        return Character.isLetter(character) || isAccent || type == Character.SURROGATE ? LETTER | NOT_HEX : 0;
+    }
+
+    static boolean isBlank(char character) {
+        return character == ' ' || Character.isISOControl(character);
+    }
+
+    private char at(int index) {
+        return index >= start && index < end ? line.charAt(index) : ' ';
+    }
+
+    private boolean isAlphanumeric(int index) {
+        return (kind(at(index)) & (LETTER | DIGIT)) != 0;
+    }
+
+    /** The tokens of the message that starts at this place of the line. They are valid until the next call. */
+    MessageTokens mask(String text, int from) {
+        line = text;
+        start = from;
+        end = Math.min(text.length(), from + CHARS_MAX);
+        split(false);
+        if (hasNames && tokens.words() == 0) {
+            split(true);
+        }
+        line = "";
+        return tokens;
+    }
+
+    private void split(boolean keepingNames) {
+        keepsNames = keepingNames;
+        hasNames = false;
+        hasFailure = false;
+        hasLowerCase = false;
+        openBrackets = 0;
+        tokens.clear(line);
+        for (int next = start; next < end && !tokens.isFull(); ) {
+            char first = line.charAt(next);
+            if (isBlank(first)) {
+                next++;
+            } else {
+                next = kind(first) == 0 ? punctuation(next, first) : run(next);
+            }
+        }
+    }
+
+    // Each of the following methods adds the tokens that start at an index, and returns the index after them.
+
+    private int variable(int from, int to) {
+        tokens.variable(from, to);
+        return to;
+    }
+
+    private static int nesting(char character) {
+        return switch (character) {
+            case '(', '[', '{' -> 1;
+            case ')', ']', '}' -> -1;
+            default -> 0;
+        };
+    }
+
+    private int mark(int index) {
+        openBrackets += nesting(line.charAt(index));
+        tokens.mark(index, index + 1);
+        return index + 1;
+    }
+
+    private int enclosed(int open, int close) {
+        return mark(variable(mark(open), close));
+    }
+
+    private int punctuation(int index, char mark) {
+        return switch (mark) {
+            case '"', '\'' -> quoted(index, mark);
+            case '[', '(', '{' -> bracketed(index, mark == '(' ? ')' : (char) (mark + 2));
+            case '=' -> assigned(mark(index));
+            case '<', '>' ->
+                isBlank(at(index - 1)) && isBound(index) ? variable(index, runEnd(index + 1)) : mark(index);
+            default -> mark(index);
+        };
+    }
+
+    /** Whether the sign belongs to a number, as in "<1 sec". */
+    private boolean isBound(int sign) {
+        return kind(at(sign + 1)) == DIGIT && isBlank(at(runEnd(sign + 1)));
+    }
+
+    private int quoted(int open, char quote) {
+        if (isAlphanumeric(open - 1)) {
+            return mark(open);
+        }
+        int close = line.indexOf(quote, open + 1, Math.min(end, open + 2 + QUOTED_CHARS_MAX));
+        if (close < 0 || isAlphanumeric(close + 1)) {
+            return mark(open);
+        }
+        int method = runEnd(open + 1);
+        if (at(method) == ' ' && at(method + 1) == '/' && line.indexOf(" HTTP/", method, close + 1) > 0) {
+            // The method of a request says what happened.
+            tokens.word(mark(open), method, method);
+            return mark(variable(method + 1, close));
+        }
+        return enclosed(open, close);
+    }
+
+    /** A list of simple items is one variable, and so is an empty one, but not the brackets of a call. */
+    private int bracketed(int open, char closing) {
+        int items = 0;
+        int next = open + 1;
+        for (int itemEnd = runEnd(next); itemEnd > next; itemEnd = runEnd(next)) {
+            items++;
+            next = at(itemEnd) != ',' ? itemEnd : at(itemEnd + 1) == ' ' ? itemEnd + 2 : itemEnd + 1;
+        }
+        boolean isCall = isAlphanumeric(open - 1) || ")]}".indexOf(at(open - 1)) >= 0;
+        return at(next) == closing && (items > 1 || (items == 0 && !isCall)) ? enclosed(open, next) : mark(open);
+    }
+
+    /** The value after an equals sign is one variable if it is more than a word. */
+    private int assigned(int from) {
+        int depth = 0;
+        int kinds = 0;
+        int next = from;
+        for (; next < end; next++) {
+            char each = line.charAt(next);
+            depth += nesting(each);
+            if (depth < 0 || (depth == 0 && (isBlank(each) || ",;\"'".indexOf(each) >= 0))) {
+                break;
+            }
+            kinds |= each == ':' ? JOINT : kind(each);
+        }
+        next = withoutSentenceEnd(from, next);
+        boolean isValue = depth <= 0 && (kinds & (DIGIT | JOINT)) != 0 && !isPlainWord(from, next);
+        return isValue ? variable(from, next) : from;
+    }
+
+    private boolean isPlainWord(int from, int to) {
+        for (int i = from; i < to; i++) {
+            if ((kind(line.charAt(i)) & LETTER) == 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The end of the characters that belong together. Two dots end them, and so does a change to or from ideographs. */
+    private int runEnd(int from) {
+        boolean ideographs = at(from) >= 0x2e80;
+        int next = from;
+        while (next < end) {
+            char each = line.charAt(next);
+            if (kind(each) == 0 || (each >= 0x2e80) != ideographs || (each == '.' && at(next + 1) == '.')) {
+                break;
+            }
+            next++;
+        }
+        return next;
+    }
+
+    private int withoutSentenceEnd(int from, int to) {
+        int last = to;
+        while (last > from && (at(last - 1) == '.' || at(last - 1) == '!' || at(last - 1) == '?')) {
+            last--;
+        }
+        return last;
+    }
+
+    private int run(int from) {
+        int whole = runEnd(from);
+        if (isLocation(from, whole)) {
+            return variable(from, locationEnd(from));
+        }
+        int to = withoutSentenceEnd(from, whole);
+        if (to == from) {
+            int next = from + 1;
+            while (at(next) == at(from)) {
+                next++;
+            }
+            tokens.mark(from, Math.min(next, from + 3));
+            return next;
+        }
+        int kinds = 0;
+        for (int i = from; i < to; i++) {
+            kinds |= kind(line.charAt(i));
+        }
+        if ((kinds & NOT_HEX) == 0 && at(to) == ':' && addressEnd(from) > from) {
+            return variable(from, addressEnd(from));
+        }
+        if ((kinds & DIGIT) != 0) {
+            return withDigit(from, to, kinds);
+        }
+        if (tokens.last(1) == MessageTokens.VARIABLE && isSuffix(from, to)) {
+            tokens.extend(to);
+            return to;
+        }
+        if ((kinds & LETTER) == 0) {
+            tokens.mark(from, Math.min(to, from + 3));
+            return to;
+        }
+        return (kinds & JOINT) != 0 || to - from > WORD_CHARS_MAX ? name(from, to) : word(from, to);
+    }
+
+    /** Whether a URL or a path starts here. */
+    private boolean isLocation(int from, int runEnd) {
+        char first = line.charAt(from);
+        if (first == '/') {
+            return runEnd > from + 1 && at(from - 1) != ')' && at(from - 1) != ']';
+        }
+        if (first == '.') {
+            return at(from + 1) == '/' || (at(from + 1) == '.' && at(from + 2) == '/');
+        }
+        return at(runEnd) == ':'
+                && ((at(runEnd + 1) == '/' && at(runEnd + 2) == '/') || (runEnd == from + 1 && at(runEnd + 1) == '\\'));
+    }
+
+    private int locationEnd(int from) {
+        int next = from;
+        while (!isBlank(at(next)) && ",;\"'()[]{}<>".indexOf(at(next)) < 0) {
+            next++;
+        }
+        return Math.max(from + 1, withoutSentenceEnd(from, at(next - 1) == ':' ? next - 1 : next));
+    }
+
+    /** The end of a hardware or IPv6 address; {@code from} if none starts there. */
+    private int addressEnd(int from) {
+        int colons = 0;
+        int next = from;
+        for (; next < from + 40 && (at(next) == ':' || Character.digit(at(next), 16) >= 0); next++) {
+            colons += at(next) == ':' ? 1 : 0;
+        }
+        return colons < 3 || isAlphanumeric(next) ? from : at(next - 1) == ':' ? next - 1 : next;
+    }
+
+    /** A name with a short number, such as eth0, is a word; all else with a digit is a variable. */
+    private int withDigit(int from, int to, int kinds) {
+        int letters = from;
+        while (letters < to && (kind(line.charAt(letters)) & LETTER) != 0) {
+            letters++;
+        }
+        int digits = letters;
+        while (digits < to && kind(line.charAt(digits)) == DIGIT) {
+            digits++;
+        }
+        boolean isName = (kinds & NOT_HEX) != 0 && digits == to && letters - from >= 2 && to - letters <= 3;
+        if (!isName || to - from > WORD_CHARS_MAX) {
+            return variable(from, to);
+        }
+        tokens.word(from, letters, to);
+        return to;
+    }
+
+    /** Whether this is the unit or the time zone of the number before it. */
+    private boolean isSuffix(int from, int to) {
+        boolean followsValue = to - from > 1 ? isAlphanumeric(from - 2) : kind(at(from - 2)) == DIGIT;
+        return followsValue
+                && at(from - 1) == ' '
+                && at(to) != '='
+                && at(to) != ':'
+                && (UNITS.contains(line, from, to) || (at(from - 4) == ':' && ZONES.contains(line, from, to)));
+    }
+
+    /** A name with dots or slashes is a variable, unless it says what happened: a call, an exception or a constant. */
+    private int name(int from, int to) {
+        hasNames = true;
+        boolean isEvent = keepsNames
+                || isConstant(from, to)
+                || (at(to) == '(' && at(to + 1) == ')')
+                || line.startsWith("Exception", to - "Exception".length())
+                || line.startsWith("Error", to - "Error".length());
+        if (!isEvent || to - from > WORD_CHARS_MAX) {
+            return variable(from, to);
+        }
+        tokens.word(from, to, to);
+        return to;
+    }
+
+    /** Whether the name ends as android.intent.action.SCREEN_ON does. */
+    private boolean isConstant(int from, int to) {
+        int part = to;
+        while (part > from && (Character.isUpperCase(at(part - 1)) || at(part - 1) == '_')) {
+            part--;
+        }
+        return to - part > 3 && at(part - 1) == '.' && Character.isLowerCase(at(from));
+    }
+
+    private int word(int from, int to) {
+        if (KeywordSet.DATES.contains(line, from, to) && continuesDate(to)) {
+            return variable(from, to);
+        }
+        int reasonEnd = startsReason(from, to) ? phraseEnd(from, to) : from;
+        if (reasonEnd > from || (openBrackets > 0 && tokens.last(1) == '=') || isCapitals(from, to)) {
+            tokens.value(from, Math.max(to, reasonEnd));
+            return Math.max(to, reasonEnd);
+        }
+        hasFailure |= FAILURES.contains(line, from, to) || (at(to) == '\'' && at(to + 1) == 't');
+        hasLowerCase |= Character.isLowerCase(at(to - 1));
+        int last = to;
+        // A name such as Alice Smith is one word, so that it can vary at one position.
+        while (isCapitalized(from) && at(last) == ' ' && isCapitalized(last + 1) && last - from < WORD_CHARS_MAX) {
+            int next = withoutSentenceEnd(last + 1, runEnd(last + 1));
+            if (tokens.last(1) == ' '
+                    || !isPlainWord(last + 1, next)
+                    || KeywordSet.DATES.contains(line, last + 1, next)) {
+                break;
+            }
+            last = next;
+        }
+        tokens.word(from, last, last);
+        return last;
+    }
+
+    /** Whether it is written as a program's constant is, in a message that is not all capitals. */
+    private boolean isCapitals(int from, int to) {
+        int next = from;
+        while (next < to && (Character.isUpperCase(at(next)) || at(next) == '_')) {
+            next++;
+        }
+        return hasLowerCase && next == to && to - from > 2;
+    }
+
+    /** Whether the text of an error can start with this word, as in "cannot open the file: Is a directory". */
+    private boolean startsReason(int from, int to) {
+        int before = tokens.last(1);
+        boolean isSetOff = switch (before) {
+            case ':' -> tokens.last(2) != ':';
+            case '=', '>', '-' -> at(from - 1) == ' ';
+            case '(' -> at(from - 2) == ' ';
+            default -> false;
+        };
+        boolean isSentence = isCapitalized(from) && at(to) == ' ' && Character.isLowerCase(at(to + 1));
+        if (hasFailure) {
+            return (isSetOff || (isSentence && !MessageTokens.isMark(before))) && tokens.words() > 1;
+        }
+        // What follows a tag such as "pool(main):" is the message itself, and a verb such as "Closing" names an event.
+        return isSetOff
+                && isSentence
+                && (before == '=' || !(MessageTokens.isMark(tokens.last(2)) || MessageTokens.isMark(tokens.last(3))))
+                && !line.startsWith("ing", to - 3)
+                && !line.startsWith("ed", to - 2)
+                && tokens.words() > 1;
+    }
+
+    /** The end of a few plain words that end a clause; {@code from} if something else follows them. */
+    private int phraseEnd(int from, int firstEnd) {
+        int last = firstEnd;
+        while (at(last) == ' ' && isAlphanumeric(last + 1)) {
+            int next = withoutSentenceEnd(last + 1, runEnd(last + 1));
+            if (next - from > PHRASE_CHARS_MAX || !isPlainWord(last + 1, next)) {
+                return from;
+            }
+            last = next;
+        }
+        boolean endsClause = at(last) == ' '
+                ? last + 1 >= end || at(last + 1) == '('
+                : ".,;)]!".indexOf(at(last)) >= 0
+                        || (at(last) == ':' && hasFailure && last > firstEnd && isCapitalized(from));
+        return endsClause ? last : from;
+    }
+
+    private boolean isCapitalized(int index) {
+        return Character.isUpperCase(at(index)) && Character.isLowerCase(at(index + 1));
+    }
+
+    private boolean continuesDate(int index) {
+        int next = at(index) == ',' ? index + 1 : index;
+        next += at(next + 1) == ' ' ? 2 : 1;
+        return kind(at(next)) == DIGIT || KeywordSet.DATES.contains(line, next, runEnd(next));
+    }
+}

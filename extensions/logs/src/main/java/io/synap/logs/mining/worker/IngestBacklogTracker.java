@@ -1,0 +1,175 @@
+package io.synap.logs.mining.worker;
+
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.live.Listening;
+import io.synap.client.live.Live;
+import io.synap.client.presence.Member;
+import io.synap.client.pubsub.PubSubItem;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.ErrorCode;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Knows which projects have input, and which of them belong to this worker. Thread-safe.
+ *
+ * <p>It learns of input from a channel. Messages can be lost, so it also polls all projects: at the start, after a gap,
+ * and once a minute. Workers are present in one room, and each project belongs to the one with the highest hash for it.
+ * That only saves work: two workers of one project count nothing twice, see {@link ProjectCheckpointStore}.
+ */
+final class IngestBacklogTracker implements AutoCloseable {
+    interface Listener {
+        /** Must not wait. */
+        void hasInput(String project, boolean isRegularCheck);
+
+        /** Is called every second. */
+        void checked();
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(IngestBacklogTracker.class);
+    private static final String WORKERS = ProjectRooms.PREFIX + "workers";
+    private static final int CHECKS_PER_SCAN = 60;
+
+    private final SynapClient client;
+    private final boolean consumes;
+    private final LogAnalysisCounters counters;
+    private final Listener listener;
+    private final String self = UUID.randomUUID().toString();
+    private final Set<String> projects = ConcurrentHashMap.newKeySet();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("synap-logs-backlog").daemon().factory());
+    private volatile List<String> workers = List.of();
+    private volatile boolean mustScan;
+
+    // Guarded by this.
+    private @Nullable Listening messages;
+    private @Nullable Listening presence;
+
+    // Confined to the timer.
+    private long checks;
+    private boolean failing;
+
+    /** @param consumes false if no project belongs to this worker */
+    IngestBacklogTracker(SynapClient client, boolean consumes, LogAnalysisCounters counters, Listener listener) {
+        this.client = client;
+        this.consumes = consumes;
+        this.counters = counters;
+        this.listener = listener;
+    }
+
+    void start() {
+        var _ = timer.scheduleWithFixedDelay(this::check, 0, 1, TimeUnit.SECONDS);
+    }
+
+    private void check() {
+        try {
+            subscribe();
+            if (consumes) {
+                workers =
+                        client.presence().list(WORKERS).stream().map(Member::id).toList();
+            }
+            // A subscription starts in the background, so the second scan finds what it has missed.
+            if (++checks <= 2 || checks % CHECKS_PER_SCAN == 0 || mustScan || failing) {
+                mustScan = false;
+                MetadataStore.projectIds(client).forEach(projects::add);
+            }
+            measure();
+            listener.checked();
+            failing = false;
+        } catch (RuntimeException failure) {
+            if (!failing && !timer.isShutdown()) {
+                LOG.warn(
+                        "the input of log projects cannot be read; it is tried every second: {}", failure.getMessage());
+            }
+            failing = true;
+        }
+    }
+
+    private synchronized void subscribe() {
+        messages = open(messages, () -> Live.forEach(client.pubsub().subscribe(ProjectRooms.CHANNEL), this::received));
+        presence = consumes ? open(presence, () -> client.presence().join(WORKERS, self)) : null;
+    }
+
+    private @Nullable Listening open(@Nullable Listening before, Supplier<Listening> opener) {
+        if (timer.isShutdown()
+                || (before != null && !before.ended().toCompletableFuture().isDone())) {
+            return before;
+        }
+        checks = 0;
+        return opener.get();
+    }
+
+    private void received(PubSubItem<String> item) {
+        if (item instanceof PubSubItem.Message<String> message && projects.size() < MetadataStore.ITEMS_MAX) {
+            projects.add(message.payload());
+            notify(message.payload(), false);
+        } else {
+            mustScan = true;
+        }
+    }
+
+    private void notify(String project, boolean isRegularCheck) {
+        long own = weight(self, project);
+        if (consumes && workers.stream().allMatch(other -> weight(other, project) <= own)) {
+            listener.hasInput(project, isRegularCheck);
+        }
+    }
+
+    private static long weight(String worker, String project) {
+        long mixed = ((long) worker.hashCode() << 32 ^ project.hashCode()) * 0x9E3779B97F4A7C15L;
+        return (mixed ^ mixed >>> 32) * 0x9E3779B97F4A7C15L;
+    }
+
+    private void measure() {
+        long bytes = 0;
+        Instant now = Instant.now();
+        Instant oldest = now;
+        for (String project : List.copyOf(projects)) {
+            // A message that arrives during the calls adds it again.
+            projects.remove(project);
+            try {
+                ProjectRooms rooms = new ProjectRooms(client, project);
+                RoomInfo input = rooms.backlog();
+                if (input.length() > 0 || rooms.checkpoint().remineOffset() >= 0) {
+                    projects.add(project);
+                    bytes += input.bytes();
+                    oldest = input.oldest().filter(oldest::isAfter).orElse(oldest);
+                    notify(project, true);
+                }
+            } catch (SynapClientException failure) {
+                if (!failure.is(ErrorCode.ROOM_NOT_FOUND)) {
+                    throw failure;
+                }
+            }
+        }
+        counters.backlogBytes.set(bytes);
+        counters.backlogAgeMillis.set(Duration.between(oldest, now).toMillis());
+    }
+
+    @Override
+    public synchronized void close() {
+        timer.shutdownNow();
+        for (Listening each : new Listening[] {messages, presence}) {
+            if (each != null) {
+                each.close();
+            }
+        }
+        counters.backlogBytes.set(0);
+        counters.backlogAgeMillis.set(0);
+    }
+}

@@ -1,0 +1,132 @@
+package io.synap.logs.mining.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.mining.pattern.PatternRegistry;
+import io.synap.logs.store.IngestProblem;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.RawLineBatch;
+import io.synap.logs.store.StreamLabels;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringJoiner;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Turns the lines of one batch into records. A line that makes parsing or mining fail is kept whole. Confined to one thread. */
+final class LineBatchMiner {
+    private static final Logger LOG = LoggerFactory.getLogger(LineBatchMiner.class);
+    private static final long AHEAD_MILLIS_MAX = Duration.ofMinutes(15).toMillis();
+    private static final long BEHIND_MILLIS_MAX = Duration.ofDays(30).toMillis();
+
+    final List<LogRecord> records = new ArrayList<>();
+    final IngestCounts tally = new IngestCounts();
+
+    /** The indexes of the records with which a pattern has started, separated by commas. */
+    final StringJoiner firstOfPatterns = new StringJoiner(",");
+
+    private final RawLineBatch batch;
+    private final long receivedMillis;
+    private final SourceParsingState source;
+    private final PatternRegistry patterns;
+    private final LogAnalysisCounters counters;
+
+    LineBatchMiner(
+            RawLineBatch batch,
+            long receivedMillis,
+            SourceParsingState source,
+            PatternRegistry patterns,
+            LogAnalysisCounters counters) {
+        this.batch = batch;
+        this.receivedMillis = receivedMillis;
+        this.source = source;
+        this.patterns = patterns;
+        this.counters = counters;
+    }
+
+    /** Counts an entry with its pattern. The former id is that in its record, or empty. */
+    static PatternRegistry.Mined add(
+            PatternRegistry patterns, String formerId, ParsedLogEntry entry, long receivedMillis) {
+        long millis = entry.timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry.timeNanos(), 1_000_000);
+        return patterns.addAgain(
+                formerId, entry.message(), millis, receivedMillis, entry.level().text(), entry.body());
+    }
+
+    void mine() {
+        List<RawLogLine> lines = batch.lines();
+        batch.problems().forEach(tally::count);
+        for (int from = 0, next = 1; next <= lines.size(); next++) {
+            tally.bytes += lines.get(next - 1).text().getBytes(UTF_8).length;
+            if (next == lines.size() || !lines.get(next).stream().equals(lines.get(from).stream())) {
+                mine(lines.subList(from, next));
+                from = next;
+            }
+        }
+        tally.lines = lines.size();
+    }
+
+    private void mine(List<RawLogLine> lines) {
+        List<ParsedLogEntry> entries;
+        try {
+            entries = source.parse(lines, batch.zone(), receivedMillis);
+        } catch (RuntimeException | StackOverflowError failure) {
+            if (lines.size() == 1) {
+                ParsedLogEntry whole = ParsedLogEntry.unparsed(lines.getFirst().text());
+                failed(whole, StreamLabels.of(lines.getFirst(), whole), failure);
+            } else {
+                mine(lines.subList(0, lines.size() / 2));
+                mine(lines.subList(lines.size() / 2, lines.size()));
+            }
+            return;
+        }
+        int first = 0;
+        for (ParsedLogEntry each : entries) {
+            StreamLabels sent = StreamLabels.of(lines.get(first), each);
+            first += each.lines();
+            if (each.continuation()) {
+                records.add(new LogRecord(each, "", "", sent));
+            } else {
+                mine(each, sent);
+            }
+        }
+    }
+
+    private void mine(ParsedLogEntry entry, StreamLabels sent) {
+        try {
+            PatternRegistry.Mined pattern = add(patterns, "", entry, receivedMillis);
+            if (patterns.wasFirst()) {
+                firstOfPatterns.add(Integer.toString(records.size()));
+            }
+            records.add(new LogRecord(entry, pattern.id(), pattern.template(), sent));
+        } catch (RuntimeException | StackOverflowError failure) {
+            failed(entry, sent, failure);
+            return;
+        }
+        tally.entries++;
+        tally.formats.merge(entry.format(), 1L, Long::sum);
+        if (entry.format().equals(ParsedLogEntry.UNPARSED)) {
+            count(IngestProblem.UNPARSED, entry.lines());
+        }
+        long ahead = entry.timeNanos() / 1_000_000 - receivedMillis;
+        if (entry.timeNanos() != 0 && (ahead > AHEAD_MILLIS_MAX || (-ahead > BEHIND_MILLIS_MAX && !batch.fromFile()))) {
+            count(IngestProblem.WRONG_TIME, entry.lines());
+        }
+    }
+
+    private void failed(ParsedLogEntry entry, StreamLabels sent, Throwable failure) {
+        if (!tally.problems.containsKey(IngestProblem.FAILED.text())) {
+            LOG.warn("a line of the source {} is kept without a pattern", batch.source(), failure);
+        }
+        records.add(new LogRecord(entry, "", "", sent));
+        count(IngestProblem.FAILED, entry.lines());
+    }
+
+    private void count(IngestProblem problem, long lines) {
+        tally.count(problem, lines);
+        counters.problem(problem, lines);
+    }
+}

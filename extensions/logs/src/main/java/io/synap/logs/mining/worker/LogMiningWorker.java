@@ -1,0 +1,288 @@
+package io.synap.logs.mining.worker;
+
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.storage.StorageBudget;
+import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Processes the input of all projects, or its share of them if there are other workers. Projects take turns on a few threads,
+ * and only those that were used last stay on the heap. Thread-safe.
+ *
+ * <p>Loading a large project takes seconds. So if the active projects do not fit together, the largest ones evict patterns and stay
+ * loaded.
+ *
+ * <p>After any error it drops what it has in memory of that project, and continues from the committed offset a second later.
+ */
+public final class LogMiningWorker implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LogMiningWorker.class);
+    private static final Duration IDLE = Duration.ofMinutes(5);
+
+    /** A project is active for so long after a turn. */
+    private static final Duration ACTIVE = Duration.ofMinutes(1);
+
+    /** A project below this fraction of the memory is quick to load, so it evicts nothing for others. */
+    private static final int SMALL_DIVISOR = 32;
+
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
+
+    private final SynapClient client;
+    private final long memoryBytesMax;
+    private final long projectBytesMax;
+    private final StorageBudget capacity;
+    private final LogAnalysisCounters counters;
+    private final ScheduledThreadPoolExecutor turns;
+    private final IngestBacklogTracker backlog;
+    /** Projects whose last turn has failed. Only the backlog's regular check wakes them. */
+    private final Set<String> failing = ConcurrentHashMap.newKeySet();
+
+    // Guarded by this.
+    /** Projects whose turn waits or runs, and whether they were woken again meanwhile. */
+    private final Map<String, Boolean> scheduled = new HashMap<>();
+    /** Loaded projects between their turns, the least recently used one first. */
+    private final LinkedHashMap<String, IdleConsumer> idleConsumers = new LinkedHashMap<>();
+
+    /** The heap of the projects whose turn runs. */
+    private final Map<String, Long> running = new HashMap<>();
+
+    private long idleBytes;
+
+    private record IdleConsumer(ProjectLogConsumer consumer, long bytes, long sinceNanos) {
+        boolean isActive() {
+            return System.nanoTime() - sinceNanos < ACTIVE.toNanos();
+        }
+    }
+
+    /**
+     * Starts at once.
+     *
+     * @param threads 0 to measure the backlog only
+     * @param memoryBytesMax about how much heap the loaded projects may use
+     */
+    public LogMiningWorker(
+            SynapClient client,
+            int threads,
+            long memoryBytesMax,
+            StorageBudget capacity,
+            LogAnalysisCounters counters) {
+        this.capacity = capacity;
+        this.client = client;
+        this.memoryBytesMax = memoryBytesMax;
+        // A project with many patterns leaves capacity for the ordinary ones.
+        this.projectBytesMax = memoryBytesMax / 8 * 7 / Math.max(1, threads);
+        this.counters = counters;
+        this.turns = new ScheduledThreadPoolExecutor(
+                threads,
+                Thread.ofPlatform().name("synap-logs-worker-", 0).daemon().factory());
+        turns.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        this.backlog = new IngestBacklogTracker(client, threads > 0, counters, new IngestBacklogTracker.Listener() {
+            @Override
+            public void hasInput(String project, boolean isRegularCheck) {
+                if (isRegularCheck || !failing.contains(project)) {
+                    wake(project);
+                }
+            }
+
+            @Override
+            public void checked() {
+                unloadSome(false);
+            }
+        });
+        backlog.start();
+    }
+
+    private synchronized void wake(String project) {
+        if (!turns.isShutdown() && scheduled.put(project, true) == null) {
+            turns.execute(() -> runTimeSlice(project));
+        }
+    }
+
+    private void runTimeSlice(String project) {
+        ProjectLogConsumer consumer = take(project);
+        boolean hasMore = false;
+        try {
+            if (consumer == null) {
+                consumer = new ProjectLogConsumer(
+                        new ProjectRooms(client, project), projectBytesMax, bytes -> grant(project, bytes), counters);
+            }
+            boolean wasClean = !consumer.hasChanges();
+            hasMore = consumer.step();
+            consumer.fitInto(capacity);
+            consumer.shrinkTo(grant(project, consumer.bytes()));
+            if (!consumer.hasChanges()) {
+                // Until then it is unknown whether it can commit.
+                failing.remove(project);
+            }
+            rest(project, consumer, wasClean);
+            unloadSome(false);
+        } catch (RuntimeException failure) {
+            failed(project, failure);
+        } finally {
+            endTurn(project, hasMore);
+        }
+    }
+
+    /** Frees heap for a project whose turn runs, and returns how much it may keep. */
+    private long grant(String project, long bytes) {
+        long share = fairShare(project, bytes);
+        for (IdleConsumer other : takeActiveAbove(share)) {
+            try {
+                other.consumer().shrinkTo(share);
+                keep(other.consumer(), other.sinceNanos());
+            } catch (RuntimeException failure) {
+                failed(other.consumer().project(), failure);
+            }
+        }
+        unloadSome(true);
+        return share;
+    }
+
+    /** The max-min fair share of the active projects; Long.MAX_VALUE if they fit. */
+    private synchronized long fairShare(String project, long bytes) {
+        running.put(project, bytes);
+        if (loadedBytes() <= memoryBytesMax) {
+            return Long.MAX_VALUE;
+        }
+        long[] sizes = Stream.concat(
+                        running.values().stream(),
+                        idleConsumers.values().stream()
+                                .filter(IdleConsumer::isActive)
+                                .map(IdleConsumer::bytes))
+                .mapToLong(each -> each)
+                .sorted()
+                .toArray();
+        long left = memoryBytesMax;
+        for (int i = 0; i < sizes.length; left -= sizes[i++]) {
+            if (sizes[i] > left / (sizes.length - i)) {
+                long share = Math.max(memoryBytesMax / SMALL_DIVISOR, left / (sizes.length - i));
+                running.put(project, Math.min(bytes, share));
+                return share;
+            }
+        }
+        return Long.MAX_VALUE;
+    }
+
+    private synchronized List<IdleConsumer> takeActiveAbove(long bytes) {
+        List<IdleConsumer> found = bytes > idleBytes
+                ? List.of()
+                : idleConsumers.values().stream()
+                        .filter(each -> each.bytes() > bytes && each.isActive())
+                        .toList();
+        found.forEach(each -> remove(each.consumer().project()));
+        return found;
+    }
+
+    private synchronized long loadedBytes() {
+        return idleBytes + running.values().stream().mapToLong(each -> each).sum();
+    }
+
+    /** Another thread can have loaded the project meanwhile. The checkpoint refuses the consumer that is behind. */
+    private synchronized void keep(ProjectLogConsumer consumer, long sinceNanos) {
+        var _ = remove(consumer.project());
+        idleConsumers.put(consumer.project(), new IdleConsumer(consumer, consumer.bytes(), sinceNanos));
+        idleBytes += consumer.bytes();
+    }
+
+    private synchronized @Nullable ProjectLogConsumer take(String project) {
+        scheduled.put(project, false);
+        ProjectLogConsumer consumer = remove(project);
+        running.put(project, consumer == null ? 0 : consumer.bytes());
+        return consumer;
+    }
+
+    private synchronized @Nullable ProjectLogConsumer remove(String project) {
+        IdleConsumer found = idleConsumers.remove(project);
+        idleBytes -= found == null ? 0 : found.bytes();
+        return found == null ? null : found.consumer();
+    }
+
+    private synchronized void rest(String project, ProjectLogConsumer consumer, boolean wasClean) {
+        running.remove(project);
+        keep(consumer, System.nanoTime());
+        if (wasClean && consumer.hasChanges() && !turns.isShutdown()) {
+            var _ = turns.schedule(() -> wake(project), ProjectLogConsumer.COMMIT_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private synchronized void endTurn(String project, boolean hasMore) {
+        running.remove(project);
+        if (Boolean.TRUE.equals(scheduled.remove(project)) ? !failing.contains(project) : hasMore) {
+            wake(project);
+        }
+    }
+
+    private void failed(String project, RuntimeException failure) {
+        if (failure instanceof SynapClientException known && known.is(ErrorCode.ROOM_NOT_FOUND)) {
+            // The project was deleted.
+            failing.remove(project);
+        } else if (failure instanceof SynapClientException known && known.is(ErrorCode.EVENT_ID_TOO_SMALL)) {
+            LOG.debug("another worker has committed the project {}", project);
+        } else if (!turns.isShutdown()) {
+            counters.workerErrors.increment();
+            if (failing.add(project)) {
+                LOG.atWarn()
+                        .setCause(failure instanceof SynapClientException ? null : failure)
+                        .log(
+                                "the logs of the project {} are not processed until this ends: {}",
+                                project,
+                                failure.getMessage());
+            }
+        }
+    }
+
+    /** Commits and drops the projects that are idle, and if told to those that exceed the memory. */
+    private void unloadSome(boolean freesHeap) {
+        for (ProjectLogConsumer each; (each = nextToUnload(freesHeap)) != null; ) {
+            try {
+                each.commit();
+            } catch (RuntimeException failure) {
+                failed(each.project(), failure);
+            }
+        }
+    }
+
+    private synchronized @Nullable ProjectLogConsumer nextToUnload(boolean freesHeap) {
+        counters.loadedProjects.set(idleConsumers.size());
+        counters.memoryBytes.set(loadedBytes());
+        Map.Entry<String, IdleConsumer> oldest = idleConsumers.firstEntry();
+        boolean mustGo = oldest != null
+                && (turns.isShutdown()
+                        || (freesHeap && loadedBytes() > memoryBytesMax)
+                        || System.nanoTime() - oldest.getValue().sinceNanos() > IDLE.toNanos());
+        return oldest != null && mustGo ? remove(oldest.getKey()) : null;
+    }
+
+    /** Ends the turns that run, and commits if that is quick. The next worker processes again what is not committed. */
+    @Override
+    public void close() {
+        backlog.close();
+        synchronized (this) {
+            turns.getQueue().clear();
+            turns.execute(() -> unloadSome(false));
+            turns.shutdown();
+        }
+        try {
+            if (!turns.awaitTermination(CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
+                turns.shutdownNow();
+            }
+        } catch (InterruptedException hurried) {
+            turns.shutdownNow();
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package io.synap.logs.parse;
+
+import java.util.HexFormat;
+
+/** Scans the characters of a line. An index may be beyond its end. */
+public final class CharScanner {
+    private static final char ESCAPE = 0x1b;
+    private static final int COLOUR_CHARS_MAX = 32;
+
+    private CharScanner() {}
+
+    /** The start of a text. It never ends between the halves of a surrogate pair. */
+    public static String cut(String text, int charsMax) {
+        return text.length() <= charsMax
+                ? text
+                : text.substring(0, Character.isHighSurrogate(text.charAt(charsMax - 1)) ? charsMax - 1 : charsMax);
+    }
+
+    /** As {@link #cut}, with an ellipsis after a text that was longer. */
+    public static String abridge(String text, int charsMax) {
+        return text.length() <= charsMax ? text : cut(text, charsMax) + "…";
+    }
+
+    /** Zero beyond the end. */
+    static char at(String text, int index) {
+        return index < text.length() ? text.charAt(index) : 0;
+    }
+
+    static boolean isDigit(char each) {
+        return each >= '0' && each <= '9';
+    }
+
+    static boolean isUpper(char each) {
+        return each >= 'A' && each <= 'Z';
+    }
+
+    /** Of ASCII. */
+    static boolean isLetter(char each) {
+        return (each >= 'a' && each <= 'z') || isUpper(each);
+    }
+
+    static int digitsEnd(String text, int from) {
+        int next = from;
+        while (isDigit(at(text, next))) {
+            next++;
+        }
+        return next;
+    }
+
+    static int lettersEnd(String text, int from) {
+        int next = from;
+        while (isLetter(at(text, next))) {
+            next++;
+        }
+        return next;
+    }
+
+    /** The index of the next blank or control character, or the end. */
+    static int wordEnd(String text, int from) {
+        int next = from;
+        while (next < text.length() && text.charAt(next) > ' ') {
+            next++;
+        }
+        return next;
+    }
+
+    /** The index of the next character that is neither a blank nor a control character, or the end. */
+    static int blanksEnd(String text, int from) {
+        int next = Math.min(from, text.length());
+        while (next < text.length() && text.charAt(next) <= ' ') {
+            next++;
+        }
+        return next;
+    }
+
+    /** The index of the next quote that has no backslash before it, or the end. */
+    static int quoteEnd(String text, int from) {
+        int next = from;
+        while (next < text.length() && text.charAt(next) != '"') {
+            next += text.charAt(next) == '\\' ? 2 : 1;
+        }
+        return Math.min(next, text.length());
+    }
+
+    /** A part of a text with the escapes of JSON replaced. Other backslashes stay, as in a path of Windows. */
+    static String unescaped(String text, int from, int to) {
+        int backslash = text.indexOf('\\', from, to);
+        if (backslash < 0) {
+            return text.substring(from, to);
+        }
+        StringBuilder plain = new StringBuilder(to - from);
+        int next = from;
+        for (; backslash >= 0 && backslash + 1 < to; backslash = text.indexOf('\\', next, to)) {
+            plain.append(text, next, backslash);
+            int known = "\"\\/bfnrt".indexOf(text.charAt(backslash + 1));
+            if (text.charAt(backslash + 1) == 'u'
+                    && backslash + 6 <= to
+                    && hexEnd(text, backslash + 2) >= backslash + 6) {
+                next = backslash + 6;
+                plain.append((char) Integer.parseInt(text, backslash + 2, next, 16));
+            } else {
+                next = backslash + (known < 0 ? 1 : 2);
+                plain.append(known < 0 ? '\\' : "\"\\/\b\f\n\r\t".charAt(known));
+            }
+        }
+        return plain.append(text, next, to).toString();
+    }
+
+    static int hexEnd(String text, int from) {
+        int next = from;
+        while (HexFormat.isHexDigit(at(text, next))) {
+            next++;
+        }
+        return next;
+    }
+
+    static String firstLine(String text) {
+        int end = text.indexOf('\n');
+        return end < 0 ? text : text.substring(0, end > 0 && text.charAt(end - 1) == '\r' ? end - 1 : end);
+    }
+
+    /** Removes the sequences that set the colours of a terminal, erase its text or move its cursor. */
+    static String withoutColours(String text) {
+        int escape = text.indexOf(ESCAPE);
+        if (escape < 0) {
+            return text;
+        }
+        StringBuilder plain = new StringBuilder(text.length());
+        int next = 0;
+        for (; escape >= 0; escape = text.indexOf(ESCAPE, escape + 1)) {
+            int end = escape + 2;
+            while (end - escape <= COLOUR_CHARS_MAX && at(text, end) >= '0' && at(text, end) <= '?') {
+                end++;
+            }
+            // tput also chooses ASCII when it resets the colours.
+            if ((at(text, escape + 1) == '[' && isLetter(at(text, end))) || text.startsWith("(B", escape + 1)) {
+                plain.append(text, next, escape);
+                next = end + 1;
+            }
+        }
+        return plain.append(text, next, text.length()).toString();
+    }
+}

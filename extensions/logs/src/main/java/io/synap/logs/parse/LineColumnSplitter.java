@@ -1,0 +1,372 @@
+package io.synap.logs.parse;
+
+/**
+ * Splits off the first columns of a line, on demand. Blanks separate them, but a time or a pair of brackets is one
+ * column with all its blanks. Confined to one thread.
+ */
+final class LineColumnSplitter {
+    enum Kind {
+        TIME,
+        LEVEL,
+        /** Digits, also with signs between them. */
+        NUMBER,
+        BRACKETED,
+        /** Ends in a colon, as the name of a program or a logger does. */
+        TAG,
+        PUNCTUATION,
+        /** A word with digits or signs in it, such as a host or a class. */
+        NAME,
+        /** Messages consist mostly of such columns. */
+        WORD
+    }
+
+    static final int COUNT_MAX = 16;
+
+    /** Brackets that are further apart are not one column. */
+    private static final int BRACKETED_CHARS_MAX = 256;
+    /** The levels that a sentence seldom has. */
+    private static final KeywordSet ONLY_LEVELS = new KeywordSet("info debug warn notice");
+
+    private final TimestampParser times;
+    private final int[] starts = new int[COUNT_MAX];
+    private final int[] ends = new int[COUNT_MAX];
+    private final Kind[] kinds = new Kind[COUNT_MAX];
+    /** Of the columns that are one. */
+    private final LogEntryLevel[] levels = new LogEntryLevel[COUNT_MAX];
+
+    private String line = "";
+    private char separator;
+    private int count;
+    private int next;
+    /** Of the first column that is a time. */
+    private long timeNanos;
+
+    private boolean isTimeExact;
+    private TimestampParser.Shape shape = TimestampParser.Shape.NO_DATE;
+
+    LineColumnSplitter(TimestampParser times) {
+        this.times = times;
+    }
+
+    /** @param between a blank for any run of blanks; any other separator must also follow the last column */
+    void reset(String text, char between) {
+        line = text;
+        separator = between;
+        count = 0;
+        next = 0;
+        timeNanos = 0;
+    }
+
+    String line() {
+        return line;
+    }
+
+    TimestampParser times() {
+        return times;
+    }
+
+    boolean has(int index) {
+        while (count <= index) {
+            if (count == COUNT_MAX || !(separator == ' ' ? readColumn() : readField())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether the line has this column, and it is of this kind. */
+    boolean is(int index, Kind kind) {
+        return has(index) && kinds[index] == kind;
+    }
+
+    /** Whether the line has this column, and it is this text. */
+    boolean is(int index, String text) {
+        return has(index) && length(index) == text.length() && line.startsWith(text, starts[index]);
+    }
+
+    Kind kind(int index) {
+        return kinds[index];
+    }
+
+    int start(int index) {
+        return starts[index];
+    }
+
+    int end(int index) {
+        return ends[index];
+    }
+
+    int length(int index) {
+        return ends[index] - starts[index];
+    }
+
+    char first(int index) {
+        return CharScanner.at(line, starts[index]);
+    }
+
+    char last(int index) {
+        return line.charAt(ends[index] - 1);
+    }
+
+    String text(int index) {
+        return line.substring(starts[index], ends[index]);
+    }
+
+    /** The line after a column. */
+    String rest(int index) {
+        int end = separator == ' ' ? ends[index] : line.indexOf(separator, ends[index]) + 1;
+        return line.substring(CharScanner.blanksEnd(line, end));
+    }
+
+    /** That of the first time. */
+    TimestampParser.Shape shape() {
+        return shape;
+    }
+
+    /** Whether a message would hardly have this column: an evident level, a name with a process id, a class before a colon. */
+    boolean isEvident(int index) {
+        int start = starts[index];
+        int end = last(index) == ':' ? ends[index] - 1 : ends[index];
+        return switch (kinds[index]) {
+            case LEVEL ->
+                end - start >= 3
+                        && (first(index) == '['
+                                || CharScanner.isUpper(line.charAt(start + 1))
+                                || ONLY_LEVELS.contains(line, start, end));
+            case TAG, BRACKETED ->
+                processIdStart(start, end) > start || (kinds[index] == Kind.TAG && isClass(start, end));
+            case TIME -> line.indexOf(':', start, end) < 0;
+            case NUMBER, PUNCTUATION, NAME, WORD -> false;
+        };
+    }
+
+    /** Whether a column is the name of a class with its package. */
+    boolean isClass(int index) {
+        return isClass(starts[index], ends[index]);
+    }
+
+    private boolean isClass(int from, int to) {
+        boolean found = false;
+        for (int i = from; i < to; i++) {
+            char each = line.charAt(i);
+            if (each == '.') {
+                found |= i + 2 < to && CharScanner.isUpper(line.charAt(i + 1));
+            } else if (!CharScanner.isLetter(each)
+                    && (i == from || !(CharScanner.isDigit(each) || each == '$' || each == '_'))) {
+                return false;
+            }
+        }
+        return found && !CharScanner.isUpper(line.charAt(from));
+    }
+
+    /** The index of the bracket in name[123] or [123]; else -1. */
+    private int processIdStart(int from, int to) {
+        int open = to - 2;
+        while (open > from && CharScanner.isDigit(line.charAt(open))) {
+            open--;
+        }
+        return open >= from && open < to - 2 && line.charAt(open) == '[' && line.charAt(to - 1) == ']' ? open : -1;
+    }
+
+    /** Gives the time, the level, the logger and the thread in so many columns to a builder. */
+    void applyTo(LogEntryBuilder entryBuilder, int columns) {
+        boolean hasLevel = false;
+        for (int i = 0; i < columns; i++) {
+            switch (kinds[i]) {
+                case TIME -> entryBuilder.time(timeNanos, isTimeExact);
+                case LEVEL -> {
+                    entryBuilder.level(hasLevel && !isEvident(i) ? LogEntryLevel.UNKNOWN : levels[i]);
+                    hasLevel = true;
+                }
+                case BRACKETED -> giveBracketed(entryBuilder, starts[i], ends[i]);
+                case TAG -> giveBracketed(entryBuilder, starts[i], ends[i] - 1);
+                case NAME, WORD -> {
+                    boolean isBeforeMark = i + 1 < columns && kinds[i + 1] == Kind.PUNCTUATION;
+                    if (isBeforeMark
+                            || (separator == ' ' ? hasLevel && kinds[i] == Kind.NAME : entryBuilder.logger.isEmpty())) {
+                        entryBuilder.logger = text(i);
+                    }
+                }
+                case NUMBER, PUNCTUATION -> {}
+            }
+        }
+    }
+
+    /** Brackets hold a process id, the ids of a trace, a class or a thread. What stands outside of them is a logger. */
+    private void giveBracketed(LogEntryBuilder entryBuilder, int start, int end) {
+        int open = processIdStart(start, end);
+        if (open >= 0) {
+            entryBuilder.field("pid", line.substring(open + 1, end - 1));
+        }
+        if (open == start || end - start < 2 || isNumber(start, end)) {
+            return;
+        }
+        if (afterBrackets(start) != end - 1) {
+            boolean isUnpaired = line.charAt(end - 1) == ']' && line.indexOf('[', start, end) < 0;
+            entryBuilder.logger = line.substring(start, open >= 0 ? open : isUnpaired ? end - 1 : end);
+            return;
+        }
+        int from = Math.min(end - 1, CharScanner.blanksEnd(line, start + 1));
+        int to = trimmedEnd(from, end - 1);
+        int comma = line.indexOf(',', from, to);
+        if (from == to
+                || TraceIdExtractor.readPair(line, from, entryBuilder)
+                || (comma >= 0 && TraceIdExtractor.readPair(line, comma + 1, entryBuilder))) {
+            return;
+        }
+        if (isClass(from, to)) {
+            entryBuilder.logger = line.substring(from, to);
+        } else if (entryBuilder.thread.isEmpty() && entryBuilder.logger.isEmpty() && !isNumber(from, to)) {
+            entryBuilder.thread = line.substring(from, to);
+        }
+    }
+
+    /** Whether it has no letter. */
+    private boolean isNumber(int from, int to) {
+        for (int i = from; i < to; i++) {
+            if (Character.isLetter(line.charAt(i))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean readColumn() {
+        int start = CharScanner.blanksEnd(line, next);
+        if (start == line.length()) {
+            return false;
+        }
+        int timeEnd = timeEnd(start);
+        if (timeEnd > 0) {
+            next = timeEnd;
+            return add(start, next, Kind.TIME);
+        }
+        int close = afterBrackets(start);
+        next = close > start && CharScanner.at(line, close + 1) == '[' ? close + 1 : CharScanner.wordEnd(line, close);
+        return add(start, next, kindOf(start, next, close));
+    }
+
+    private boolean readField() {
+        int separatorIndex = line.indexOf(separator, next);
+        if (separatorIndex < 0) {
+            return false;
+        }
+        int start = Math.min(separatorIndex, CharScanner.blanksEnd(line, next));
+        int end = trimmedEnd(start, separatorIndex);
+        next = separatorIndex + 1;
+        if (start == end) {
+            return add(start, end, Kind.PUNCTUATION);
+        }
+        return add(start, end, timeEnd(start) > 0 ? Kind.TIME : kindOf(start, end, afterBrackets(start)));
+    }
+
+    private boolean add(int start, int end, Kind kind) {
+        starts[count] = start;
+        ends[count] = end;
+        kinds[count++] = kind;
+        return true;
+    }
+
+    private int trimmedEnd(int from, int to) {
+        int end = to;
+        while (end > from && line.charAt(end - 1) <= ' ') {
+            end--;
+        }
+        return end;
+    }
+
+    /** The end of a column that is a time, which can stand in brackets or open them; else -1. */
+    private int timeEnd(int start) {
+        int from = line.charAt(start) == '[' ? start + 1 : start;
+        char first = CharScanner.at(line, from);
+        if (!CharScanner.isDigit(first) && !CharScanner.isUpper(first)) {
+            return -1;
+        }
+        int digits = CharScanner.digitsEnd(line, from);
+        boolean isEpoch = first == '1' && (digits - from == 10 || digits - from == 13);
+        int timeEnd = !isEpoch
+                ? times.scan(line, from)
+                : CharScanner.at(line, digits) == '.' ? CharScanner.digitsEnd(line, digits + 1) : digits;
+        if (timeEnd < 0) {
+            return -1;
+        }
+        int end = CharScanner.at(line, timeEnd) == ']' ? timeEnd + 1 : timeEnd;
+        end += CharScanner.at(line, end) == ',' || CharScanner.at(line, end) == ':' ? 1 : 0;
+        char after = CharScanner.at(line, end);
+        if (after > ' ' && after != '[' && after != '|' && end == timeEnd) {
+            return -1;
+        }
+        if (timeNanos == 0) {
+            timeNanos = isEpoch ? TimestampParser.epoch(line, from, timeEnd) : times.nanos();
+            isTimeExact = isEpoch || times.isExact();
+            shape = isEpoch ? TimestampParser.Shape.NO_DATE : times.shape();
+        }
+        return end;
+    }
+
+    /** The index of the bracket that closes the one at the start; the start if there is none. */
+    private int afterBrackets(int start) {
+        char open = line.charAt(start);
+        char close = open == '[' ? ']' : open == '(' ? ')' : open == '<' ? '>' : 0;
+        int depth = 0;
+        int end = close == 0 ? start : Math.min(line.length(), start + BRACKETED_CHARS_MAX);
+        for (int i = start; i < end; i++) {
+            char each = line.charAt(i);
+            depth += each == open ? 1 : each == close ? -1 : 0;
+            if (depth == 0) {
+                return i;
+            }
+        }
+        return start;
+    }
+
+    private Kind kindOf(int start, int end, int close) {
+        char last = line.charAt(end - 1);
+        boolean isBracketed = close > start && close < end;
+        levels[count] = isBracketed
+                ? levelInBrackets(start + 1, close)
+                : LogEntryLevel.ofWord(line, start, last == ',' || last == ':' || last == ']' ? end - 1 : end);
+        if (levels[count] != LogEntryLevel.UNKNOWN && (!isBracketed || close >= end - 2)) {
+            return Kind.LEVEL;
+        }
+        if (last == ']' || (isBracketed && close == end - 1)) {
+            return Kind.BRACKETED;
+        }
+        boolean hasDigit = false;
+        boolean hasInnerSign = false;
+        for (int i = start; i < end && last != ':'; i++) {
+            char each = line.charAt(i);
+            hasDigit |= CharScanner.isDigit(each);
+            if (CharScanner.isLetter(each) || each >= 0x80) {
+                return hasDigit || hasInnerSign || !isPlain(i, end) ? Kind.NAME : Kind.WORD;
+            }
+            hasInnerSign = true;
+        }
+        return last == ':' && end - start > 1 ? Kind.TAG : hasDigit ? Kind.NUMBER : Kind.PUNCTUATION;
+    }
+
+    /** Whether it has only letters, and perhaps the sign that ends a clause. */
+    private boolean isPlain(int from, int to) {
+        for (int i = from; i < to; i++) {
+            char each = line.charAt(i);
+            if (!CharScanner.isLetter(each) && each < 0x80 && (i < to - 1 || CharScanner.isDigit(each))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Apache writes [core:error], and others [main/INFO]. */
+    private LogEntryLevel levelInBrackets(int from, int to) {
+        int end = trimmedEnd(from, to);
+        int start = end;
+        while (start > from && CharScanner.isLetter(line.charAt(start - 1))) {
+            start--;
+        }
+        char before = line.charAt(start - 1);
+        boolean isAlone = CharScanner.blanksEnd(line, from) == start;
+        return isAlone || (end - start >= 3 && (before == ':' || before == '/'))
+                ? LogEntryLevel.ofWord(line, start, end)
+                : LogEntryLevel.UNKNOWN;
+    }
+}

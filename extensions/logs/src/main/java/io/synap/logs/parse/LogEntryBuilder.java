@@ -1,0 +1,166 @@
+package io.synap.logs.parse;
+
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An entry while it is parsed. Formats can be nested, as JSON in syslog is. The outer one names the format, and the values of the
+ * inner one win. Confined to one thread.
+ */
+final class LogEntryBuilder {
+    static final int FIELDS_MAX = 64;
+    static final int NAME_CHARS_MAX = 128;
+    static final int VALUE_CHARS_MAX = 4_096;
+    /** The field that tells that others were cut or left out. */
+    static final String CUT = "log.fields_cut";
+    /** The format of a text that is the message alone, because its protocol has the time or the level. */
+    static final String MESSAGE = "message";
+
+    /** What is left of the first line. */
+    String message;
+
+    String format = ParsedLogEntry.UNPARSED;
+    long timeNanos;
+    LogEntryLevel level = LogEntryLevel.UNKNOWN;
+    String logger = "";
+    String thread = "";
+    String traceId = "";
+    String spanId = "";
+    /** Whether the message is a whole line of a program in a container. */
+    boolean isWrapped;
+    /** Whether the message stands for JSON that has none. */
+    boolean isSubstitute;
+    /** Whether the runtime of the container has split that line, and more of it follows. */
+    boolean isPartial;
+    /** Whether the line has no known format, and starts with neither a time nor a level. */
+    boolean isBare;
+    /** Whether the next line has the level and the message, as java.util.logging writes them. */
+    boolean awaitsLevel;
+    /** The field of the previous entry that this line fills, as DETAIL of PostgreSQL does; else empty. */
+    String detail = "";
+    /** The key of the header that the message still has; -1 if it has none. */
+    int headerKey = -1;
+
+    private @Nullable Map<String, String> fields;
+
+    LogEntryBuilder(String line) {
+        message = line;
+    }
+
+    void format(String name) {
+        format = format.equals(ParsedLogEntry.UNPARSED) ? name : format;
+        isWrapped = false;
+    }
+
+    /** Names a format that holds a whole line. */
+    void wrapper(String name) {
+        format(name);
+        isWrapped = true;
+    }
+
+    /** Whether no header or field was taken from the line of the program. */
+    boolean isLine() {
+        return isWrapped || format.equals(ParsedLogEntry.UNPARSED);
+    }
+
+    /** Whether the runtime of a container has read the line from standard error. Only before the line itself is read. */
+    boolean isOfStandardError() {
+        return isWrapped && fields != null && "stderr".equals(fields.get("stream"));
+    }
+
+    /** Only an exact time, which has a year and an offset, replaces an earlier one. */
+    void time(long nanos, boolean isExact) {
+        timeNanos = nanos != 0 && (timeNanos == 0 || isExact) ? nanos : timeNanos;
+    }
+
+    void level(LogEntryLevel found) {
+        level = found == LogEntryLevel.UNKNOWN ? level : found;
+    }
+
+    void field(String name, String value) {
+        if (fields == null) {
+            fields = new LinkedHashMap<>();
+        }
+        boolean fits = fields.size() < FIELDS_MAX && name.length() <= NAME_CHARS_MAX;
+        if (fits) {
+            fields.put(name, CharScanner.cut(value, VALUE_CHARS_MAX));
+        }
+        if (!fits || value.length() > VALUE_CHARS_MAX) {
+            fields.put(CUT, "true");
+        }
+    }
+
+    /** An empty value, or the dash that stands for one, gives no field. */
+    void fieldIfAny(String name, String value) {
+        if (!value.isEmpty() && !value.equals("-")) {
+            field(name, value);
+        }
+    }
+
+    /** Takes the fields of a builder that is not used any more. */
+    void takeFields(LogEntryBuilder other) {
+        if (fields == null) {
+            fields = other.fields;
+        } else if (other.fields != null) {
+            other.fields.forEach(this::field);
+        }
+    }
+
+    /** What the protocol knows wins over what the text says. */
+    ParsedLogEntry toEntry(RawLogLine first, String body, int lines, boolean continuation) {
+        Map<String, String> all = fields;
+        if (!first.attributes().isEmpty()) {
+            all = all == null ? new LinkedHashMap<>() : all;
+            for (Map.Entry<String, String> each : first.attributes().entrySet()) {
+                if (!takeAttribute(each.getKey(), each.getValue())) {
+                    all.put(each.getKey(), each.getValue());
+                }
+            }
+        }
+        if (first.timeNanos() != 0) {
+            timeNanos = first.timeNanos();
+            format(MESSAGE);
+        }
+        logger = CharScanner.cut(logger, 2 * NAME_CHARS_MAX);
+        thread = CharScanner.cut(thread, 2 * NAME_CHARS_MAX);
+        traceId = CharScanner.cut(traceId, NAME_CHARS_MAX);
+        spanId = CharScanner.cut(spanId, NAME_CHARS_MAX);
+        return new ParsedLogEntry(
+                body,
+                message,
+                timeNanos,
+                level,
+                logger,
+                thread,
+                traceId,
+                spanId,
+                all == null ? Map.of() : Collections.unmodifiableMap(all),
+                format,
+                lines,
+                continuation);
+    }
+
+    /** False if it is an ordinary field. */
+    private boolean takeAttribute(String name, String value) {
+        switch (name) {
+            case "level" -> {
+                LogEntryLevel named = LogEntryLevel.of(value);
+                if (named == LogEntryLevel.UNKNOWN) {
+                    return value.isEmpty();
+                }
+                level = named;
+                format(MESSAGE);
+            }
+            case "logger" -> logger = value.isEmpty() ? logger : value;
+            case "thread" -> thread = value.isEmpty() ? thread : value;
+            case "trace_id" -> traceId = value.isEmpty() ? traceId : value;
+            case "span_id" -> spanId = value.isEmpty() ? spanId : value;
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+}

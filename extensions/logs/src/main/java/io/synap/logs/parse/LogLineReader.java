@@ -1,0 +1,195 @@
+package io.synap.logs.parse;
+
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.nio.charset.Charset;
+import java.util.Arrays;
+import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the lines of a log as people have them: compressed with gzip or not; in UTF-8, UTF-16 or Windows-1252; with CRLF;
+ * with the colours of a terminal. A line ends at a line feed, or at a carriage return if the start of the log
+ * has only those. Zeros at the start of a line are skipped, and a hole ends a line. Confined to one thread.
+ */
+public final class LogLineReader {
+    /** The rest of a longer line is skipped. */
+    public static final int LINE_BYTES_MAX = 64 << 10;
+
+    /** So many zeros are a hole. A crash of the machine leaves one, and so does a truncation under a program that keeps its offset. */
+    public static final int HOLE_BYTES = 64;
+
+    private static final Charset WINDOWS = Charset.forName("windows-1252");
+    private static final char REPLACEMENT = '\uFFFD';
+    private static final char BYTE_ORDER_MARK = '\uFEFF';
+    private static final char NO_BREAK_SPACE = '\u00A0';
+    private static final int GUESS_BYTES = 256;
+    private static final int GZIP_BYTES = 4 << 10;
+
+    private final InputStream in;
+    private final Charset charset;
+    private final byte[] lineFeed;
+    /** Shorter only if it holds the whole input. */
+    private final byte[] buffer;
+    /** Grows with the longest line. */
+    private byte[] line = new byte[0];
+
+    private int position;
+    private int limit;
+    private long cutLines;
+
+    /** Reads the start of the input, to find its format. */
+    public LogLineReader(InputStream input) throws IOException {
+        in = decompressed(input);
+        buffer = start(in);
+        limit = buffer.length;
+        charset = charsetOf(buffer, limit);
+        String start = string(buffer, 0, limit, charset);
+        lineFeed = (start.contains("\r") && !start.contains("\n") ? "\r" : "\n").getBytes(charset);
+    }
+
+    private static InputStream decompressed(InputStream input) throws IOException {
+        PushbackInputStream in = new PushbackInputStream(input, 2);
+        byte[] start = in.readNBytes(2);
+        in.unread(start);
+        return Arrays.equals(start, new byte[] {0x1f, (byte) 0x8b}) ? new GZIPInputStream(in, GZIP_BYTES) : in;
+    }
+
+    private static byte[] start(InputStream in) throws IOException {
+        byte[] start = new byte[0];
+        int length = 0;
+        while (length == start.length && length < LINE_BYTES_MAX) {
+            start = Arrays.copyOf(start, Math.max(GUESS_BYTES, 4 * length));
+            length += in.readNBytes(start, length, start.length - length);
+        }
+        return length == start.length ? start : Arrays.copyOf(start, length);
+    }
+
+    /**
+     * The encoding of a log that starts with these bytes. UTF-16 has a byte order mark, or a zero in every second byte of ASCII text.
+     */
+    public static Charset charsetOf(byte[] buffer, int limit) {
+        int pairs = Math.min(limit, GUESS_BYTES) / 2;
+        int little = 0;
+        int big = 0;
+        for (int i = 0; i < 2 * pairs; i += 2) {
+            little += buffer[i] > 0 && buffer[i + 1] == 0 ? 1 : 0;
+            big += buffer[i] == 0 && buffer[i + 1] > 0 ? 1 : 0;
+        }
+        int mark = limit < 2 ? 0 : (buffer[0] & 0xff) << 8 | (buffer[1] & 0xff);
+        if (mark == Character.reverseBytes(BYTE_ORDER_MARK) || little > pairs / 2) {
+            return UTF_16LE;
+        }
+        return mark == BYTE_ORDER_MARK || big > pairs / 2 ? UTF_16BE : UTF_8;
+    }
+
+    /** The next line without its end; null after the last one. */
+    public @Nullable String next() throws IOException {
+        long length = 0;
+        int zeros = 0;
+        boolean ended = false;
+        while (!ended && (position < limit || fill())) {
+            while (length == 0 && isZero(position)) {
+                position += lineFeed.length;
+            }
+            int stop = lineFeedOrZero();
+            boolean isZero = isZero(stop);
+            int end = isZero ? stop + lineFeed.length : stop;
+            if (length < LINE_BYTES_MAX) {
+                keep((int) length, (int) Math.min(end - position, LINE_BYTES_MAX - length));
+            }
+            length += end - position;
+            zeros = (stop == position ? zeros : 0) + end - stop;
+            ended = isZero ? zeros == HOLE_BYTES : stop < limit;
+            position = Math.min(limit, stop + lineFeed.length);
+        }
+        length -= zeros == HOLE_BYTES ? zeros : 0;
+        cutLines += length > LINE_BYTES_MAX ? 1 : 0;
+        return length == 0 && !ended ? null : text(line, 0, (int) Math.min(length, LINE_BYTES_MAX), charset);
+    }
+
+    /** The text of one line without its line feed, for readers that find the ends of lines themselves. */
+    public static String text(byte[] bytes, int from, int length, Charset charset) {
+        return cleaned(decoded(bytes, from, length, charset));
+    }
+
+    private void keep(int offset, int count) {
+        if (offset + count > line.length) {
+            line = Arrays.copyOf(line, Math.min(LINE_BYTES_MAX, 2 * (offset + count)));
+        }
+        System.arraycopy(buffer, position, line, offset, count);
+    }
+
+    /** How many lines were longer than {@link #LINE_BYTES_MAX}. */
+    public long cutLines() {
+        return cutLines;
+    }
+
+    private boolean fill() throws IOException {
+        position = 0;
+        limit = in.readNBytes(buffer, 0, buffer.length);
+        return limit > 0;
+    }
+
+    private boolean isZero(int index) {
+        int last = index + lineFeed.length - 1;
+        return last < limit && buffer[index] == 0 && buffer[last] == 0;
+    }
+
+    private int lineFeedOrZero() {
+        int last = lineFeed.length - 1;
+        // In UTF-16 a line feed has one byte that is 0, and eight bytes are four characters.
+        int from = SwarByteSearch.skipWithout(buffer, position, limit, lineFeed[0] | lineFeed[last]);
+        for (int i = from; i + last < limit; i += lineFeed.length) {
+            if ((buffer[i] == lineFeed[0] && buffer[i + last] == lineFeed[last]) || isZero(i)) {
+                return i;
+            }
+        }
+        return limit;
+    }
+
+    /** Each line decides for itself, because programs with different encodings can write to one file. */
+    private static String decoded(byte[] line, int from, int length, Charset charset) {
+        String text = string(line, from, length, charset);
+        int replaced = text.indexOf(REPLACEMENT);
+        boolean isCutCharacter = length == LINE_BYTES_MAX && replaced == text.length() - 1;
+        if (replaced < 0 || isCutCharacter || !charset.equals(UTF_8)) {
+            return text;
+        }
+        byte[] again = text.getBytes(UTF_8);
+        return isMostlyValid(text) || Arrays.equals(again, 0, again.length, line, from, from + length)
+                ? text
+                : string(line, from, length, WINDOWS);
+    }
+
+    /** A program that shortens a text can split a character of UTF-8. In Windows-1252 a valid sequence is a rare accident. */
+    private static boolean isMostlyValid(String text) {
+        int lead = 0;
+        for (int i = 0; i < text.length(); i++) {
+            char each = text.charAt(i);
+            lead += each == REPLACEMENT ? -1 : each >= 0x80 ? 1 : 0;
+        }
+        return lead >= 0;
+    }
+
+    /** The console replaces this method by the decoders of the browser. */
+    private static String string(byte[] bytes, int from, int length, Charset charset) {
+        return new String(bytes, from, length, charset);
+    }
+
+    /** Files that were joined have a byte order mark in the middle. */
+    private static String cleaned(String text) {
+        int from = !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK ? 1 : 0;
+        int end = text.length();
+        // A program on Windows that writes CRLF to a text file gives CR, CR and LF.
+        while (end > from && text.charAt(end - 1) == '\r') {
+            end--;
+        }
+        return CharScanner.withoutColours(text.substring(from, end).replace(NO_BREAK_SPACE, ' '));
+    }
+}

@@ -1,0 +1,55 @@
+package io.synap.logs.parse;
+
+/** Parses key=value pairs. */
+final class LogfmtParser {
+    private LogfmtParser() {}
+
+    /**
+     * Whether the text from this index on consists of pairs; if not, the builder is unchanged. Pairs without a message
+     * stay the message.
+     *
+     * @param takesMessage false if the builder has its message
+     */
+    static boolean read(
+            String text, int start, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+        if (equalsAt(text, start) < 0) {
+            return false;
+        }
+        StructuredLogFields fields = new StructuredLogFields();
+        boolean hasQuotedMessage = false;
+        int pairs = 0;
+        int next = start;
+        for (int equals = equalsAt(text, next); equals >= 0; equals = equalsAt(text, next)) {
+            String key = text.substring(next, equals);
+            boolean isQuoted = CharScanner.at(text, equals + 1) == '"';
+            int end = isQuoted ? CharScanner.quoteEnd(text, equals + 2) : CharScanner.wordEnd(text, equals + 1);
+            String value = isQuoted ? CharScanner.unescaped(text, equals + 2, end) : text.substring(equals + 1, end);
+            // The kernel's audit log has msg=audit(…): before its fields.
+            boolean isMessage = (key.equals("msg") || key.equals("message")) && (isQuoted || !value.endsWith(":"));
+            fields.add(key, value, isMessage);
+            hasQuotedMessage |= isMessage && isQuoted;
+            pairs++;
+            next = CharScanner.blanksEnd(text, end + 1);
+        }
+        if (!hasQuotedMessage && (next < text.length() || (pairs < 2 && takesMessage && !fields.hasMessage()))) {
+            return false;
+        }
+        fields.applyTo(entryBuilder, times, takesMessage);
+        entryBuilder.format("logfmt");
+        return true;
+    }
+
+    /** The end of the key that starts here; -1 if none does. */
+    private static int equalsAt(String text, int start) {
+        for (int i = start; i < text.length(); i++) {
+            char each = text.charAt(i);
+            if (each == '=') {
+                return i > start ? i : -1;
+            }
+            if (each <= ' ' || each == '"' || each == ':' || each == '[' || each == '(' || each == '|') {
+                break;
+            }
+        }
+        return -1;
+    }
+}

@@ -1,0 +1,195 @@
+package io.synap.logs.parse;
+
+import java.util.List;
+
+/**
+ * Finds the lines that belong to the entry before them: blank lines, indented lines, and the stack traces of Java, Python, Go,
+ * Node.js and Rust. Confined to one thread; it sees the lines of one source in order.
+ */
+public final class MultilineDetector {
+    private enum State {
+        /** There is no entry, or it starts with blanks itself, as in a log with padded numbers. */
+        NONE,
+        FIRST_LINE,
+        CONTINUED,
+        /** The next line that is not indented names the exception. */
+        PYTHON_FRAMES,
+        /** Functions are not indented. */
+        GO_FRAMES
+    }
+
+    private static final List<String> CONTINUATIONS = List.of(
+            "Caused by:",
+            "During handling of the above exception",
+            "The above exception was the direct cause",
+            "stack backtrace:",
+            "note: run with `RUST_BACKTRACE",
+            "note: Some details are omitted",
+            "Node.js v",
+            "[signal SIG");
+
+    private static final List<State> STATES = List.of(State.values());
+    private static final int CLASS_CHARS_MAX = 256;
+    /** Python names a class in a function {@code take.<locals>.Closed}. */
+    private static final String NAME_MARKS = ".<>";
+
+    private State state = State.NONE;
+    private boolean started;
+    /** Rust writes the message of a panic on the next line, and a container's runtime splits long lines. */
+    private boolean awaitsMessage;
+
+    /** The state as one digit or letter. */
+    char save() {
+        return Character.forDigit(
+                STATES.indexOf(state) << 2 | (started ? 2 : 0) | (awaitsMessage ? 1 : 0), Character.MAX_RADIX);
+    }
+
+    /** @param saved the result of {@link #save} */
+    void restore(char saved) {
+        int bits = Math.max(0, Character.digit(saved, Character.MAX_RADIX));
+        state = STATES.get((bits >> 2) % STATES.size());
+        started = (bits & 2) != 0;
+        awaitsMessage = (bits & 1) != 0;
+    }
+
+    /** The next line starts an entry, whatever it is. */
+    void end() {
+        started = false;
+    }
+
+    /** The next line continues the entry, whatever it is. */
+    void await() {
+        awaitsMessage = true;
+    }
+
+    boolean isAwaiting() {
+        return awaitsMessage;
+    }
+
+    /** Whether a further line can belong to an entry. */
+    boolean isStarted() {
+        return started;
+    }
+
+    /** Whether this line continues the entry of the line before it. */
+    public boolean continues(String line) {
+        boolean isBlank = line.isBlank();
+        if (started && (isBlank || continuesTrace(line))) {
+            awaitsMessage = false;
+            return true;
+        }
+        started = true;
+        awaitsMessage = isPanic(line) && line.endsWith(":");
+        if (isBlank || isIndented(line)) {
+            state = State.NONE;
+        } else {
+            state = line.startsWith("Traceback (")
+                    ? State.PYTHON_FRAMES
+                    : isException(line) ? State.CONTINUED : State.FIRST_LINE;
+        }
+        return false;
+    }
+
+    private static boolean isPanic(String line) {
+        return line.startsWith("thread '") && line.contains(" panicked at ");
+    }
+
+    /** The level of a message that starts a stack trace, or starts as "error: …" does. */
+    static LogEntryLevel levelOfFailure(String line) {
+        int end = CharScanner.lettersEnd(line, 0);
+        LogEntryLevel named =
+                end > 1 && line.startsWith(": ", end) ? LogEntryLevel.ofWord(line, 0, end) : LogEntryLevel.UNKNOWN;
+        if (named.compareTo(LogEntryLevel.WARN) >= 0) {
+            return named;
+        }
+        return isPanic(line) || line.startsWith("Traceback (") || namesException(line)
+                ? LogEntryLevel.ERROR
+                : LogEntryLevel.UNKNOWN;
+    }
+
+    /** Whether the line has an exception and the start of its message. */
+    static boolean namesException(String line) {
+        return line.startsWith("Caused by: ")
+                || line.startsWith("Exception in thread ")
+                || (!line.isEmpty() && isException(line));
+    }
+
+    /** Whether the line starts as a class does that has a package or an outer class. */
+    static boolean namesClass(String line) {
+        int end = line.isEmpty() ? 0 : nameEnd(line);
+        return line.lastIndexOf('.', end - 2) > 0 || line.lastIndexOf('$', end - 2) > 0;
+    }
+
+    static boolean isJavaFrame(String line) {
+        return line.startsWith("\tat ") || line.startsWith("\t... ");
+    }
+
+    private boolean continuesTrace(String line) {
+        if (state == State.NONE && !awaitsMessage) {
+            return false;
+        }
+        if (line.startsWith("Traceback (")) {
+            state = State.PYTHON_FRAMES;
+        } else if (line.startsWith("goroutine ") && line.endsWith("]:")) {
+            state = State.GO_FRAMES;
+        } else if (isIndented(line)) {
+            state = state == State.FIRST_LINE ? State.CONTINUED : state;
+        } else if (awaitsMessage || isPartOfTrace(line)) {
+            state = state == State.GO_FRAMES ? state : State.CONTINUED;
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private boolean isPartOfTrace(String line) {
+        if (CharScanner.isDigit(line.charAt(0))) {
+            return false;
+        }
+        for (String each : CONTINUATIONS) {
+            if (line.startsWith(each)) {
+                return true;
+            }
+        }
+        return switch (state) {
+            case FIRST_LINE -> isException(line);
+            case PYTHON_FRAMES -> nameEnd(line) > 0;
+            case GO_FRAMES -> line.startsWith("created by ") || isCall(line);
+            // Node.js writes the properties of an error in braces.
+            case CONTINUED -> line.equals("}");
+            case NONE -> false;
+        };
+    }
+
+    /** The blank that pads a level to five characters, as in " INFO" above "ERROR", is no indentation. */
+    private static boolean isIndented(String line) {
+        return line.charAt(0) == '\t'
+                || (line.charAt(0) == ' ' && !line.startsWith(" INFO ") && !line.startsWith(" WARN "));
+    }
+
+    private static boolean isCall(String line) {
+        int open = line.indexOf('(');
+        return open > 0 && line.endsWith(")") && line.lastIndexOf(' ', open) < 0;
+    }
+
+    /** "Error: …" is an ordinary message too, so the name must say more. */
+    static boolean isException(String line) {
+        int end = nameEnd(line);
+        return line.startsWith("Exception", end - "Exception".length())
+                || (end > "Error".length() && line.startsWith("Error", end - "Error".length()));
+    }
+
+    /** The end of the name of a class that is the whole line or stands before a colon; 0 if the line has none. */
+    private static int nameEnd(String line) {
+        if (!Character.isJavaIdentifierStart(line.charAt(0))) {
+            return 0;
+        }
+        int end = 1;
+        while (end < Math.min(line.length(), CLASS_CHARS_MAX)
+                && (Character.isJavaIdentifierPart(line.charAt(end)) || NAME_MARKS.indexOf(line.charAt(end)) >= 0)) {
+            end++;
+        }
+        // Node.js writes the code of an error after its class.
+        return end == line.length() || line.startsWith(": ", end) || line.startsWith(" [ERR_", end) ? end : 0;
+    }
+}

@@ -1,0 +1,197 @@
+package io.synap.logs.parse;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message of RFC 3164 or RFC 5424, or a line that a syslog daemon has written to a file. A part that it lacks is empty.
+ * Immutable.
+ *
+ * @param priority eight times the facility plus the severity; -1 if it has none
+ * @param time as it is written
+ * @param data the structured data; a name is the id of the element, a dot and the name of the parameter
+ */
+public record SyslogMessage(
+        int priority,
+        String time,
+        String host,
+        String app,
+        String processId,
+        String messageId,
+        Map<String, String> data,
+        String message) {
+    private static final int PRIORITY_MAX = 191;
+    private static final int NAME_CHARS_MAX = 255;
+    private static final int DATA_MAX = 64;
+    /** The name of a program can contain blanks. */
+    private static final int TAG_WORDS_MAX = 4;
+
+    /** Null if the text has neither a priority nor the header of a line in a file. */
+    public static @Nullable SyslogMessage parse(String text) {
+        TimestampParser times = new TimestampParser();
+        SyslogMessage syslog = ofProtocol(text, times);
+        return syslog != null ? syslog : ofFile(text, times, times.scan(text, 0), "");
+    }
+
+    /** A message that starts with a priority or a version. Its time, if it has one, is the last that was scanned. */
+    static @Nullable SyslogMessage ofProtocol(String text, TimestampParser times) {
+        int close = CharScanner.at(text, 0) == '<' ? CharScanner.digitsEnd(text, 1) : 0;
+        int priority = close > 1 && close <= 4 && CharScanner.at(text, close) == '>'
+                ? Integer.parseInt(text, 1, close, 10)
+                : -1;
+        if (priority > PRIORITY_MAX) {
+            return null;
+        }
+        int start = priority < 0 ? 0 : close + 1;
+        SyslogMessage versioned = text.startsWith("1 ", start) ? ofVersion1(text, start + 2, priority, times) : null;
+        if (versioned != null || priority < 0) {
+            return versioned;
+        }
+        // Cisco numbers its messages, and such a number is not the name of a program.
+        int numberEnd = CharScanner.digitsEnd(text, start);
+        start = CharScanner.blanksEnd(
+                text, numberEnd > start && text.startsWith(": ", numberEnd) ? numberEnd + 1 : start);
+        int timeEnd = times.scan(text, start);
+        String time = timeEnd < 0 ? "" : text.substring(start, timeEnd);
+        int next = timeEnd < 0 ? start : CharScanner.blanksEnd(text, CharScanner.wordEnd(text, timeEnd));
+        // A sender on the same machine leaves the host out.
+        int hostEnd = timeEnd < 0 ? next : hostEnd(text, next);
+        return withTag(text, priority, time, text.substring(next, hostEnd), CharScanner.blanksEnd(text, hostEnd));
+    }
+
+    /**
+     * A line with a time, a host and a tag.
+     *
+     * @param timeEnd the end of the time at its start, which is the last that was scanned; -1 if it has none
+     * @param knownHost a line of this host needs no tag
+     */
+    static @Nullable SyslogMessage ofFile(String text, TimestampParser times, int timeEnd, String knownHost) {
+        if (timeEnd < 0 || CharScanner.at(text, timeEnd) != ' ' || !Character.isLetterOrDigit(text.charAt(0))) {
+            return null;
+        }
+        boolean isIso = times.shape() == TimestampParser.Shape.ISO_WITH_T;
+        int hostEnd = isIso || times.shape() == TimestampParser.Shape.MONTH_FIRST ? hostEnd(text, timeEnd + 1) : 0;
+        if (hostEnd <= timeEnd + 1 || LogEntryLevel.ofWord(text, timeEnd + 1, hostEnd) != LogEntryLevel.UNKNOWN) {
+            return null;
+        }
+        String host = text.substring(timeEnd + 1, hostEnd);
+        SyslogMessage syslog =
+                withTag(text, -1, text.substring(0, timeEnd), host, CharScanner.blanksEnd(text, hostEnd));
+        // Many programs write a time in UTC, and then a message such as "connection failed: reset".
+        boolean isOfDaemon = !isIso || (times.isExact() && text.charAt(timeEnd - 1) != 'Z');
+        return !syslog.processId.isEmpty() || (isOfDaemon && !syslog.app.isEmpty()) || host.equals(knownHost)
+                ? syslog
+                : null;
+    }
+
+    /** The start if no host stands there. */
+    private static int hostEnd(String text, int start) {
+        int end = start;
+        while (isOfHost(CharScanner.at(text, end))) {
+            end++;
+        }
+        return end > start
+                        && end - start <= NAME_CHARS_MAX
+                        && CharScanner.at(text, end) == ' '
+                        && text.charAt(end - 1) != ':'
+                ? end
+                : start;
+    }
+
+    private static boolean isOfHost(char each) {
+        return CharScanner.isLetter(each) || (each >= '-' && each <= ':') || each == '_' || each == '@';
+    }
+
+    private static SyslogMessage withTag(String text, int priority, String time, String host, int start) {
+        int end = start;
+        for (int words = 0; words < TAG_WORDS_MAX && end < text.length(); words++) {
+            end = CharScanner.wordEnd(text, CharScanner.blanksEnd(text, end));
+            if (end - start > NAME_CHARS_MAX) {
+                break;
+            }
+            int open = text.indexOf('[', start, end);
+            int close = open <= start ? 0 : CharScanner.digitsEnd(text, open + 1);
+            boolean hasId = close > open + 1 && CharScanner.at(text, close) == ']';
+            // The blank after the colon can be missing.
+            end = hasId && CharScanner.at(text, close + 1) == ':' ? close + 2 : end;
+            if (text.charAt(end - 1) == ':' && (hasId || words == 0)) {
+                String app = text.substring(start, hasId ? open : end - 1);
+                String id = hasId ? text.substring(open + 1, close) : "";
+                return new SyslogMessage(priority, time, host, app, id, "", Map.of(), rest(text, end));
+            }
+        }
+        return new SyslogMessage(priority, time, host, "", "", "", Map.of(), text.substring(start));
+    }
+
+    private static @Nullable SyslogMessage ofVersion1(String text, int start, int priority, TimestampParser times) {
+        String[] parts = new String[5];
+        int next = start;
+        for (int i = 0; i < parts.length; i++) {
+            int end = CharScanner.wordEnd(text, next);
+            if (end == next || end - next > NAME_CHARS_MAX || CharScanner.at(text, end) != ' ') {
+                return null;
+            }
+            parts[i] = end == next + 1 && text.charAt(next) == '-' ? "" : text.substring(next, end);
+            next = end + 1;
+        }
+        boolean hasTime = times.scan(parts[0], 0) == parts[0].length();
+        if (priority < 0 && !(hasTime && times.isExact() && "-[".indexOf(CharScanner.at(text, next)) >= 0)) {
+            return null;
+        }
+        Map<String, String> data = new LinkedHashMap<>();
+        int end = CharScanner.at(text, next) == '-' ? next + 1 : readData(text, next, data);
+        String message = end == next ? text.substring(next) : rest(text, end);
+        return new SyslogMessage(
+                priority, hasTime ? parts[0] : "", parts[1], parts[2], parts[3], parts[4], data, message);
+    }
+
+    /** Returns the end of the last complete element; the rest counts as the message. */
+    private static int readData(String text, int start, Map<String, String> data) {
+        int end = start;
+        while (CharScanner.at(text, end) == '[') {
+            int next = nameEnd(text, end + 1);
+            String id = text.substring(end + 1, next);
+            while (CharScanner.at(text, next) == ' ') {
+                int equals = nameEnd(text, next + 1);
+                if (!text.startsWith("=\"", equals)) {
+                    return end;
+                }
+                int close = CharScanner.quoteEnd(text, equals + 2);
+                if (data.size() < DATA_MAX) {
+                    data.put(id + "." + text.substring(next + 1, equals), value(text, equals + 2, close));
+                }
+                next = close + 1;
+            }
+            if (CharScanner.at(text, next) != ']') {
+                return end;
+            }
+            end = next + 1;
+        }
+        return end;
+    }
+
+    private static int nameEnd(String text, int start) {
+        int end = start;
+        while (end - start < NAME_CHARS_MAX && CharScanner.at(text, end) > ' ' && "=]".indexOf(text.charAt(end)) < 0) {
+            end++;
+        }
+        return end;
+    }
+
+    /** Only a quote, a backslash and a closing bracket are escaped. */
+    private static String value(String text, int from, int to) {
+        StringBuilder value = new StringBuilder(to - from);
+        for (int i = from; i < to; i++) {
+            boolean escapes = text.charAt(i) == '\\' && i + 1 < to && "\"\\]".indexOf(text.charAt(i + 1)) >= 0;
+            value.append(text.charAt(escapes ? ++i : i));
+        }
+        return value.toString();
+    }
+
+    /** The message can start with a byte order mark. */
+    private static String rest(String text, int headerEnd) {
+        int start = CharScanner.at(text, headerEnd) == ' ' ? headerEnd + 1 : headerEnd;
+        return text.substring(CharScanner.at(text, start) == '\uFEFF' ? start + 1 : start);
+    }
+}

@@ -1,0 +1,471 @@
+package io.synap.logs.parse;
+
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.Month;
+import java.time.Year;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+
+/**
+ * Parses the timestamp formats of logs. A time is in nanoseconds since 1970, and 0 stands for none, also for one before
+ * 1970 or after 2261. An instance has the parts of the time that it found last; it is confined to one thread.
+ */
+public final class TimestampParser {
+    /** How the date is written. */
+    enum Shape {
+        NO_DATE,
+        /** 2026-03-01, 2026.03.01 */
+        ISO,
+        /** 2026-03-01T */
+        ISO_WITH_T,
+        /** 2026/03/01 */
+        SLASHES,
+        /** 26/03/01 */
+        SHORT_YEAR,
+        /** 03/01/2026, 01.03.2026 */
+        YEAR_LAST,
+        /** 03-01, 0301 */
+        NO_YEAR,
+        /** 20260301, 260301 */
+        COMPACT,
+        /** Mar 1 */
+        MONTH_FIRST,
+        /** 01/Mar/2026 */
+        DAY_FIRST,
+        /** Sun Mar 1 */
+        WEEKDAY
+    }
+
+    private static final int NONE = Integer.MIN_VALUE;
+    private static final int WEEKDAYS = 12;
+    private static final long NANOS = 1_000_000_000;
+    private static final int DAY_SECONDS = 86_400;
+    private static final int QUARTER_SECONDS = 900;
+    /** A time without a year can be so far ahead, because of a wrong zone or clock. */
+    private static final int AHEAD_SECONDS = 2 * DAY_SECONDS;
+    /** 2262-01-01; nanoseconds overflow in April of that year. */
+    private static final long SECONDS_END = 9_214_646_400L;
+
+    /** CST and IST each name several zones, so they have no offset. */
+    private static final KeywordSet ZONE_NAMES =
+            new KeywordSet("cst ist, z ut utc gmt wet, cet met mez bst west wat, cest mest mesz eet sast, eest msk,"
+                    + " hkt sgt awst, jst kst, aest, aedt, nzst, nzdt, brt adt, edt, est cdt, mdt, mst pdt, pst akdt,"
+                    + " akst, hst");
+
+    private static final int[] ZONE_HOURS = {NONE, 0, 1, 2, 3, 8, 9, 10, 11, 12, 13, -3, -4, -5, -6, -7, -8, -9, -10};
+
+    private String text = "";
+    private int next;
+    /** The value of the digits that were read last. */
+    private int number;
+
+    private Shape shape = Shape.NO_DATE;
+    private int year;
+    private int month;
+    private int day;
+    private int secondOfDay;
+    private int nanos;
+    private int offsetSeconds;
+    /** Whether the last date such as 13/01/2026 had its day first; that decides 01/02/2026. */
+    private boolean dayFirst;
+
+    private ZoneId zone = ZoneOffset.UTC;
+    private long nowSeconds;
+    private long cachedQuarter = NONE;
+    private int cachedOffsetSeconds;
+
+    TimestampParser() {}
+
+    /**
+     * Reads a text that is a time, a date, or a number of seconds, milliseconds, microseconds or nanoseconds since 1970.
+     *
+     * @param zone of a time that has none
+     * @param nowMillis for a time without a year or a date
+     * @return nanoseconds since 1970; 0 if the text is no such time
+     */
+    public static long parse(String text, ZoneId zone, long nowMillis) {
+        TimestampParser times = new TimestampParser();
+        times.at(zone, nowMillis);
+        return times.parse(text.strip());
+    }
+
+    /** Sets what completes the next times. */
+    void at(ZoneId newZone, long nowMillis) {
+        cachedQuarter = newZone.equals(zone) ? cachedQuarter : NONE;
+        zone = newZone;
+        nowSeconds = nowMillis / 1000;
+    }
+
+    /** Lets go of the last line. */
+    void clear() {
+        text = "";
+    }
+
+    long parse(String value) {
+        long epoch = epoch(value, 0, value.length());
+        if (epoch != 0) {
+            year = 1970;
+            offsetSeconds = 0;
+            return epoch;
+        }
+        // The name of a region can follow the offset.
+        int end = scan(value, 0);
+        if (end == value.length() || (end > 0 && value.charAt(end) == '[' && value.endsWith("]"))) {
+            return nanos();
+        }
+        start(value, 0);
+        return date() && next == value.length() && year != NONE && isValidDate() ? nanos() : 0;
+    }
+
+    /** The time of a number with 9 to 19 digits, and perhaps a fraction or an exponent. Its size tells its unit. */
+    static long epoch(String value, int from, int to) {
+        int point = Math.min(to, CharScanner.digitsEnd(value, from));
+        int digits = point - from;
+        int end = point < to && value.charAt(point) == '.' ? CharScanner.digitsEnd(value, point + 1) : point;
+        if (digits == 1 && to - end >= 2 && to - end <= 4 && (value.charAt(end) | 0x20) == 'e') {
+            int exponent = end + (value.charAt(end + 1) == '+' ? 2 : 1);
+            digits += exponent < to && CharScanner.digitsEnd(value, exponent) == to
+                    ? Integer.parseInt(value, exponent, to, 10)
+                    : 0;
+        } else if (end != to) {
+            return 0;
+        }
+        if (digits < 9 || digits > 19 || digits % 3 == 2) {
+            return 0;
+        }
+        int wanted = digits % 3 == 0 ? 18 : 19;
+        long result = 0;
+        for (int i = from; wanted > 0; i++) {
+            if (i != point) {
+                result = result * 10 + (i < end ? value.charAt(i) - '0' : 0);
+                wanted--;
+            }
+        }
+        // Nineteen digits that overflow are negative.
+        return result > 0 && result / NANOS < SECONDS_END ? result : 0;
+    }
+
+    /** The end of the time that starts at this index; -1 if none does. It has hours and minutes at least. */
+    int scan(String line, int from) {
+        start(line, from);
+        boolean hasDate = date();
+        if (!hasDate) {
+            start(line, from);
+        }
+        if ((hasDate && !(isValidDate() && gap())) || !clock()) {
+            return -1;
+        }
+        zone();
+        if (year == NONE && shape == Shape.WEEKDAY) {
+            int end = next;
+            year = skip(' ') && digits() == 4 && number >= 1970 ? number : NONE;
+            next = year == NONE ? end : next;
+        }
+        return CharScanner.isDigit(peek()) || CharScanner.isLetter(peek()) ? -1 : next;
+    }
+
+    boolean isDayFirst() {
+        return dayFirst;
+    }
+
+    void setDayFirst(boolean known) {
+        dayFirst = known;
+    }
+
+    Shape shape() {
+        return shape;
+    }
+
+    /** Whether the time has a year and an offset. */
+    boolean isExact() {
+        return year != NONE && offsetSeconds != NONE;
+    }
+
+    /** The time that was found last. Without a year or a date it is the latest one that is not far ahead. */
+    long nanos() {
+        long seconds;
+        if (shape == Shape.NO_DATE) {
+            long today = Math.floorDiv(nowSeconds, DAY_SECONDS);
+            seconds = seconds(today + 1);
+            for (long each = today; seconds > nowSeconds + DAY_SECONDS / 2 && each >= today - 1; each--) {
+                seconds = seconds(each);
+            }
+        } else if (year != NONE) {
+            seconds = seconds(LocalDate.of(year, month, day).toEpochDay());
+        } else {
+            seconds = Long.MAX_VALUE;
+            long latest = nowSeconds + AHEAD_SECONDS;
+            for (int each = LocalDate.ofEpochDay(latest / DAY_SECONDS).getYear(); seconds > latest; each--) {
+                if (month != 2 || day != 29 || Year.isLeap(each)) {
+                    long epochDay = LocalDate.of(each, month, day).toEpochDay();
+                    seconds = epochDay * DAY_SECONDS > latest ? seconds : seconds(epochDay);
+                }
+            }
+        }
+        return seconds < 0 || seconds >= SECONDS_END ? 0 : seconds * NANOS + nanos;
+    }
+
+    private long seconds(long epochDay) {
+        long local = epochDay * DAY_SECONDS + secondOfDay;
+        if (offsetSeconds != NONE) {
+            return local - offsetSeconds;
+        }
+        if (local / QUARTER_SECONDS != cachedQuarter) {
+            cachedQuarter = local / QUARTER_SECONDS;
+            cachedOffsetSeconds = offsetOf(zone, local);
+        }
+        return local - cachedOffsetSeconds;
+    }
+
+    /** The console replaces this method by the time zones of the browser. */
+    private static int offsetOf(ZoneId zone, long localSeconds) {
+        return zone.getRules()
+                .getOffset(LocalDateTime.ofEpochSecond(localSeconds, 0, ZoneOffset.UTC))
+                .getTotalSeconds();
+    }
+
+    private void start(String line, int from) {
+        text = line;
+        next = from;
+        shape = Shape.NO_DATE;
+        year = NONE;
+        offsetSeconds = NONE;
+        secondOfDay = 0;
+        nanos = 0;
+    }
+
+    private boolean isValidDate() {
+        return month >= 1
+                && month <= 12
+                && day >= 1
+                && day <= Month.of(month).length(year == NONE || Year.isLeap(year));
+    }
+
+    private boolean date() {
+        if (CharScanner.isDigit(peek())) {
+            return dateFromDigits();
+        }
+        int name = name();
+        if (name != WEEKDAYS) {
+            return name >= 0 && dateAfterMonth(name + 1);
+        }
+        skip(',');
+        boolean found = skip(' ') && (CharScanner.isDigit(peek()) ? dateFromDigits() : dateAfterMonth(name() + 1));
+        shape = Shape.WEEKDAY;
+        return found;
+    }
+
+    private boolean dateAfterMonth(int named) {
+        shape = Shape.MONTH_FIRST;
+        month = named;
+        if (!skip(' ') && !skip('-')) {
+            return false;
+        }
+        skip(' ');
+        int count = digits();
+        day = number;
+        int end = next;
+        skip(',');
+        year = (skip(' ') || skip('-')) && digits() == 4 ? number : NONE;
+        next = year == NONE ? end : next;
+        return count == 1 || count == 2;
+    }
+
+    private boolean dateFromDigits() {
+        int count = digits();
+        int first = number;
+        char mark = peek();
+        if (count == 6 || count == 8 || (count == 4 && mark == ' ')) {
+            shape = count == 4 ? Shape.NO_YEAR : Shape.COMPACT;
+            return set(
+                    count == 4 ? NONE : count == 6 ? century(first / 10_000) : first / 10_000,
+                    first / 100 % 100,
+                    first % 100);
+        }
+        if ((count > 2 && count != 4) || (mark != '-' && mark != '/' && mark != '.' && mark != ' ')) {
+            return false;
+        }
+        next++;
+        boolean isNamed = !CharScanner.isDigit(peek());
+        int second = isNamed ? name() + 1 : mark != ' ' && digits() <= 2 ? number : 0;
+        int end = next;
+        int lastCount = skip(mark) ? digits() : 0;
+        if (count == 4) {
+            shape = mark == '/' ? Shape.SLASHES : peek() == 'T' ? Shape.ISO_WITH_T : Shape.ISO;
+            return lastCount > 0 && lastCount <= 2 && set(first, second, number);
+        }
+        if (lastCount == 0 || (mark == ' ' && lastCount != 4)) {
+            next = end;
+            shape = Shape.NO_YEAR;
+            return (isNamed || first > 12) ? set(NONE, second, first) : set(NONE, first, second);
+        }
+        if (isNamed) {
+            shape = Shape.DAY_FIRST;
+            return (lastCount == 2 || lastCount == 4) && set(lastCount == 2 ? century(number) : number, second, first);
+        }
+        if (lastCount == 2 && count == 2 && second <= 12 && mark != '.' && !isShortYearLast(first)) {
+            shape = Shape.SHORT_YEAR;
+            return set(century(first), second, number);
+        }
+        shape = lastCount == 2 ? Shape.SHORT_YEAR : Shape.YEAR_LAST;
+        return (lastCount == 2 || lastCount == 4)
+                && setYearLast(first, second, lastCount == 2 ? century(number) : number, mark);
+    }
+
+    /** 03/01/26 is in 2026 if that is the present year, and else in 2003. */
+    private boolean isShortYearLast(int first) {
+        int present = LocalDate.ofEpochDay(nowSeconds / DAY_SECONDS).getYear() % 100;
+        return first != present && (number == present || first > present);
+    }
+
+    private boolean setYearLast(int first, int second, int last, char mark) {
+        if (first > 12 || second > 12) {
+            dayFirst = first > 12;
+        } else if (first > 0 && second > 0 && first != second) {
+            // A live log tells the order by the day on which it arrives.
+            long today = nowSeconds / DAY_SECONDS;
+            dayFirst = Math.abs(LocalDate.of(last, second, first).toEpochDay() - today) <= 1
+                    || (Math.abs(LocalDate.of(last, first, second).toEpochDay() - today) > 1
+                            && (dayFirst || mark == '.'));
+        }
+        return dayFirst ? set(last, second, first) : set(last, first, second);
+    }
+
+    private static int century(int shortYear) {
+        return shortYear + (shortYear < 70 ? 2000 : 1900);
+    }
+
+    private boolean set(int newYear, int newMonth, int newDay) {
+        year = newYear;
+        month = newMonth;
+        day = newDay;
+        return true;
+    }
+
+    /** Skips what stands between the date and the hour. */
+    private boolean gap() {
+        if (skip('T') || skip(':') || skip('-') || skip('_')) {
+            return true;
+        }
+        skip(',');
+        boolean found = skip(' ');
+        if (!skip(' ') && text.startsWith("- ", next)) {
+            next += 2;
+        }
+        return found;
+    }
+
+    private boolean clock() {
+        int count = digits();
+        int hour = number;
+        int minute;
+        int second = 0;
+        char mark = peek();
+        if (count == 6 && shape == Shape.COMPACT) {
+            hour = number / 10_000;
+            minute = number / 100 % 100;
+            second = number % 100;
+        } else if ((count == 1 || count == 2) && (mark == ':' || (year != NONE && (mark == '.' || mark == '-')))) {
+            next++;
+            minute = twoDigits();
+            second = skip(mark) ? twoDigits() : year != NONE && mark == ':' ? 0 : -1;
+        } else {
+            return false;
+        }
+        fraction();
+        int half = next + (peek() == ' ' ? 1 : 0);
+        boolean isAfternoon = text.startsWith("PM", half);
+        if ((isAfternoon || text.startsWith("AM", half))
+                && hour <= 12
+                && CharScanner.lettersEnd(text, half) == half + 2) {
+            hour = hour % 12 + (isAfternoon ? 12 : 0);
+            next = half + 2;
+        }
+        secondOfDay = hour * 3600 + minute * 60 + second;
+        return hour < 24 && minute >= 0 && minute < 60 && second >= 0 && second <= 60;
+    }
+
+    private void fraction() {
+        char mark = peek();
+        if ((mark == '.' || mark == ',' || (mark == ':' && shape != Shape.NO_DATE))
+                && CharScanner.isDigit(CharScanner.at(text, next + 1))) {
+            next++;
+            int count = digits();
+            nanos = number;
+            // After a colon stands a number of milliseconds, which is not always padded.
+            for (int i = mark == ':' ? Math.max(3, count) : count; i < 9; i++) {
+                nanos *= 10;
+            }
+        }
+    }
+
+    private void zone() {
+        int end = next;
+        boolean isApart = skip(' ');
+        int start = next;
+        if (CharScanner.isUpper(peek())) {
+            next = CharScanner.lettersEnd(text, start);
+            int name = CharScanner.isUpper(text.charAt(next - 1)) ? ZONE_NAMES.group(text, start, next) : -1;
+            if (name < 0 || (isApart && next - start == 1) || CharScanner.isDigit(peek())) {
+                next = end;
+                return;
+            }
+            offsetSeconds = ZONE_HOURS[name] == NONE ? NONE : ZONE_HOURS[name] * 3600;
+            end = next;
+        }
+        boolean isShortAllowed = !isApart || next > start;
+        int sign = skip('+') ? 1 : skip('-') ? -1 : 0;
+        int count = sign == 0 ? 0 : digits();
+        int hours = count == 4 ? number / 100 : number;
+        int minutes = count == 4 ? number % 100 : count == 2 && skip(':') ? twoDigits() : 0;
+        boolean isOffset = count == 4 || count == 2 || (count == 1 && isShortAllowed);
+        if (isOffset && hours <= 14 && minutes >= 0 && minutes < 60 && minutes % 15 == 0) {
+            offsetSeconds = sign * (hours * 3600 + minutes * 60);
+            // Go writes the name after the offset.
+            int nameEnd = peek() == ' ' ? CharScanner.lettersEnd(text, next + 1) : next;
+            end = nameEnd - next > 3
+                            && CharScanner.isUpper(text.charAt(nameEnd - 1))
+                            && ZONE_NAMES.contains(text, next + 1, nameEnd)
+                    ? nameEnd
+                    : next;
+        }
+        next = end;
+    }
+
+    /** The index of the month, {@link #WEEKDAYS}, or -1. */
+    private int name() {
+        int start = next;
+        next = CharScanner.lettersEnd(text, start);
+        return KeywordSet.DATES.group(text, start, next);
+    }
+
+    /** The value of one or two digits; -1 for any other count. */
+    private int twoDigits() {
+        int count = digits();
+        return count == 1 || count == 2 ? number : -1;
+    }
+
+    /** Reads digits and returns their count; {@link #number} is the value of the first nine. */
+    private int digits() {
+        int start = next;
+        int end = start;
+        int value = 0;
+        for (; CharScanner.isDigit(CharScanner.at(text, end)); end++) {
+            value = end - start < 9 ? value * 10 + text.charAt(end) - '0' : value;
+        }
+        number = value;
+        next = end;
+        return end - start;
+    }
+
+    private char peek() {
+        return CharScanner.at(text, next);
+    }
+
+    private boolean skip(char expected) {
+        boolean found = peek() == expected;
+        next += found ? 1 : 0;
+        return found;
+    }
+}

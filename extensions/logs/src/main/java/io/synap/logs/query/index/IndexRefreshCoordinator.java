@@ -1,0 +1,118 @@
+package io.synap.logs.query.index;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/** Coordinates searches and the {@link LogIndexer}: the projects they wait for, and the published view. Thread-safe. */
+final class IndexRefreshCoordinator {
+    private final Set<String> wanted = new HashSet<>();
+    private IndexView view = IndexView.NONE;
+    private IndexStatus status = new IndexStatus(IndexStatus.State.STARTING, "", 0, "");
+    private long published;
+    private boolean isSuspect;
+    private boolean closed;
+
+    /**
+     * Asks for a view that is current, and returns the present one after this time. It must be closed.
+     *
+     * @param isFar whether a view lacks too much to wait for
+     */
+    synchronized IndexView view(
+            String project, Predicate<IndexView> isCurrent, Predicate<IndexView> isFar, Duration wait) {
+        long start = System.nanoTime();
+        // The indexer takes the request when it starts a turn, and one turn may not be enough.
+        while (!isCurrent.test(view)) {
+            if (wanted.add(project)) {
+                notifyAll();
+            }
+            long left = wait.toNanos() - (System.nanoTime() - start);
+            if (left <= 0 || isFar.test(view) || isPaused() || isStopped()) {
+                break;
+            }
+            long seen = published;
+            waitUntil(() -> published != seen || isPaused(), left);
+        }
+        return view.retain();
+    }
+
+    private boolean isPaused() {
+        return status.state() == IndexStatus.State.PAUSED;
+    }
+
+    private boolean isStopped() {
+        return closed || Thread.currentThread().isInterrupted();
+    }
+
+    synchronized IndexStatus status() {
+        return status;
+    }
+
+    /** A search has failed in a way that damaged files would explain. */
+    synchronized void requestIntegrityCheck() {
+        isSuspect = true;
+        notifyAll();
+    }
+
+    synchronized boolean takeIntegrityCheckRequest() {
+        boolean was = isSuspect;
+        isSuspect = false;
+        return was;
+    }
+
+    synchronized Set<String> takeRequestedProjects() {
+        Set<String> taken = Set.copyOf(wanted);
+        wanted.clear();
+        return taken;
+    }
+
+    synchronized void report(IndexStatus next) {
+        if (!next.equals(status)) {
+            status = next;
+            notifyAll();
+        }
+    }
+
+    /** Takes over the reference. */
+    void publish(IndexView next) {
+        IndexView before;
+        synchronized (this) {
+            before = view;
+            view = next;
+            published++;
+            notifyAll();
+        }
+        before.close();
+    }
+
+    /** Waits for work; false if the indexer must end. */
+    synchronized boolean await(long nanos) {
+        waitUntil(() -> !wanted.isEmpty() || isSuspect, nanos);
+        return !isStopped();
+    }
+
+    synchronized void pause(Duration time) {
+        waitUntil(() -> false, time.toNanos());
+    }
+
+    private void waitUntil(BooleanSupplier condition, long nanos) {
+        long start = System.nanoTime();
+        try {
+            for (long left = nanos;
+                    left > 0 && !closed && !condition.getAsBoolean();
+                    left = nanos - (System.nanoTime() - start)) {
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            }
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    synchronized void close() {
+        closed = true;
+        notifyAll();
+    }
+}

@@ -1,0 +1,32 @@
+package io.synap.logs.query.index;
+
+import java.util.Locale;
+
+/**
+ * The state of the index of a node. Immutable.
+ *
+ * @param reason why it is rebuilt or paused; empty if it is neither
+ * @param rebuiltMillis when the last rebuild began; 0 if there was none since the server started
+ * @param rebuiltReason why that was
+ */
+public record IndexStatus(State state, String reason, long rebuiltMillis, String rebuiltReason) {
+    /** What the index does. */
+    public enum State {
+        /** It checks its files. */
+        STARTING,
+        /** It follows the rooms. */
+        READY,
+        /** It was lost or damaged, and does not have all records yet. */
+        REBUILDING,
+        /** It cannot write, and tries again. */
+        PAUSED;
+
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    IndexStatus with(State other, String why) {
+        return new IndexStatus(other, why, rebuiltMillis, rebuiltReason);
+    }
+}

@@ -1,0 +1,359 @@
+package io.synap.logs.query.index;
+
+import io.synap.logs.query.index.IndexStatus.State;
+import io.synap.logs.store.IndexSettings;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.client.codec.Codec;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.error.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.lucene.index.DirectoryReader;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that keeps the index in sync with the rooms. It polls all rooms every few seconds, and at once a project
+ * that a search waits for. The index is opened when there is a project. Thread-safe.
+ */
+final class LogIndexer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LogIndexer.class);
+
+    private static final Duration SWEEP_PAUSE = Duration.ofSeconds(2);
+    /** With many projects the pause is so many times as long as listing them takes. */
+    private static final int PAUSE_FACTOR = 100;
+
+    private static final Duration PUBLISH_PAUSE = Duration.ofSeconds(5);
+    private static final Duration COMMIT_PAUSE = Duration.ofSeconds(30);
+    private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
+
+    private final LogProjectStore store;
+    private final IndexRefreshCoordinator refreshCoordinator = new IndexRefreshCoordinator();
+    private final Thread thread =
+            Thread.ofPlatform().name("synap-logs-index").daemon().unstarted(this::run);
+    private final Instant started;
+
+    // Confined to the thread.
+    private final Map<String, ProjectIndexer> feeds = new HashMap<>();
+    /** The rooms with work, by project. */
+    private final Map<String, RoomInfo> behind = new LinkedHashMap<>();
+    /** Since when each of those has had work without a break. */
+    private final Map<String, Long> behindNanos = new HashMap<>();
+
+    private @Nullable TemporaryIndexDirectory temporary;
+    private @Nullable LogIndexWriter files;
+    private boolean rebuilds;
+    /** After a failed write it counts as paused until a commit succeeds, because the buffer hides a full disk. */
+    private boolean recovers;
+
+    private boolean isPublished = true;
+    private boolean isCommitted = true;
+    private long sweepNanos = System.nanoTime();
+    private long publishedNanos;
+    private long committedNanos;
+    private Duration retryPause = Duration.ZERO;
+
+    LogIndexer(LogProjectStore store) {
+        this.store = store;
+        this.started = Instant.ofEpochMilli(store.clock().millis());
+    }
+
+    IndexRefreshCoordinator start() {
+        thread.start();
+        return refreshCoordinator;
+    }
+
+    private void run() {
+        while (refreshCoordinator.await(behind.isEmpty() ? sweepNanos - System.nanoTime() : 0)) {
+            try {
+                round();
+            } catch (SynapClientException unavailable) {
+                // Without a leader, for example. Each step has left the positions as the documents are.
+                LOG.debug("the search index cannot read the rooms", unavailable);
+                behind.clear();
+                refreshCoordinator.pause(Duration.ofSeconds(1));
+            } catch (IOException | RuntimeException | Error failure) {
+                failed(failure);
+            }
+        }
+        finish();
+    }
+
+    private void round() throws IOException {
+        Set<String> wanted = refreshCoordinator.takeRequestedProjects();
+        if (System.nanoTime() - sweepNanos >= 0) {
+            sweep();
+        }
+        wanted.forEach(this::pollProject);
+        if (files == null && behind.isEmpty() && !hasStoredIndex()) {
+            return;
+        }
+        LogIndexWriter open = files == null ? open() : files;
+        open.ensureOpen();
+        if (refreshCoordinator.takeIntegrityCheckRequest()) {
+            open.check();
+        }
+        boolean adds =
+                Files.getFileStore(folder()).getUsableSpace() >= settings().freeBytesMin();
+        // One other project a round, so that searches do not wait for many, and cannot hold them up.
+        Set<String> turns = new LinkedHashSet<>(wanted);
+        behind.keySet().stream().findFirst().ifPresent(turns::add);
+        for (String project : turns) {
+            step(open, project, adds);
+        }
+        rebuilds &= !adds || !behind.isEmpty();
+        boolean endsRebuild = !rebuilds && refreshCoordinator.status().state() == State.REBUILDING;
+        // The first answers must not say that the index is still starting.
+        if (refreshCoordinator.status().state() == State.STARTING) {
+            report(adds);
+        }
+        if (!isPublished && (!wanted.isEmpty() || endsRebuild || isOver(publishedNanos, PUBLISH_PAUSE))) {
+            publish(open);
+        }
+        if (!isCommitted && (isOver(committedNanos, COMMIT_PAUSE) || (recovers && behind.isEmpty()))) {
+            open.commit();
+            isCommitted = true;
+            committedNanos = System.nanoTime();
+            recovers = false;
+            retryPause = Duration.ZERO;
+        }
+        if (!recovers) {
+            report(adds);
+        }
+    }
+
+    private static boolean isOver(long sinceNanos, Duration time) {
+        return System.nanoTime() - sinceNanos >= time.toNanos();
+    }
+
+    private void sweep() throws IOException {
+        long start = System.nanoTime();
+        Set<String> projects = new HashSet<>();
+        store.client()
+                .rooms(Codec.bytes())
+                .blocking()
+                .list(ProjectRooms.RECORDS)
+                .forEach(room -> {
+                    String project = room.room().substring(ProjectRooms.RECORDS.length());
+                    projects.add(project);
+                    note(project, room);
+                });
+        long end = System.nanoTime();
+        sweepNanos = end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_PAUSE.toNanos(), COMMIT_PAUSE.toNanos());
+        feeds.keySet().retainAll(projects);
+        behind.keySet().retainAll(projects);
+        behindNanos.keySet().retainAll(recovers ? projects : behind.keySet());
+        long since = behindNanos.values().stream().min(Long::compare).orElse(end);
+        store.counters().indexBehindSeconds.set(Duration.ofNanos(end - since).toSeconds());
+        long batches = 0;
+        if (files != null) {
+            for (String project : List.copyOf(files.positions.keySet())) {
+                if (!projects.contains(project)) {
+                    files.delete(project);
+                    changed();
+                }
+            }
+            for (Map.Entry<String, RoomInfo> each : behind.entrySet()) {
+                batches += files.positions
+                        .getOrDefault(each.getKey(), IndexCheckpoint.NONE)
+                        .behind(each.getValue());
+            }
+        }
+        store.counters().indexBehindBatches.set(batches);
+    }
+
+    private void pollProject(String project) {
+        ProjectRooms rooms = new ProjectRooms(store.client(), project);
+        ProjectRooms.unless(
+                ErrorCode.ROOM_NOT_FOUND, () -> note(project, rooms.rooms().info(rooms.records())));
+    }
+
+    private void note(String project, RoomInfo room) {
+        if (!feeds.containsKey(project) || feeds.get(project).hasWork(room)) {
+            behind.put(project, room);
+            behindNanos.putIfAbsent(project, System.nanoTime());
+        }
+    }
+
+    private void step(LogIndexWriter open, String project, boolean adds) throws IOException {
+        if (behind.remove(project) == null) {
+            return;
+        }
+        ProjectIndexer feed = feeds.containsKey(project) ? feeds.get(project) : new ProjectIndexer(store, project);
+        changed();
+        try {
+            RoomInfo room = feed.step(open, adds);
+            feeds.put(project, feed);
+            if (adds && feed.hasWork(room)) {
+                behind.put(project, room);
+            } else if (!recovers && !feed.hasWork(room)) {
+                behindNanos.remove(project);
+            }
+        } catch (SynapClientException failed) {
+            if (!failed.is(ErrorCode.ROOM_NOT_FOUND)) {
+                throw failed;
+            }
+        }
+    }
+
+    private void changed() {
+        isPublished = false;
+        isCommitted = false;
+    }
+
+    private void publish(LogIndexWriter open) throws IOException {
+        DirectoryReader reader = open.refresh();
+        Map<String, IndexCheckpoint> compared = new HashMap<>(open.positions);
+        compared.keySet().retainAll(feeds.keySet());
+        store.counters().indexBytes.set(LogIndexWriter.bytesOf(reader));
+        refreshCoordinator.publish(new IndexView(reader, compared).retain());
+        isPublished = true;
+        publishedNanos = System.nanoTime();
+    }
+
+    private void report(boolean adds) {
+        IndexStatus before = refreshCoordinator.status();
+        IndexStatus next = !adds
+                ? before.with(State.PAUSED, "the disk has less free space than logs.index_free_bytes_min")
+                : rebuilds ? before.with(State.REBUILDING, before.rebuiltReason()) : before.with(State.READY, "");
+        if (next.state() == State.READY && before.state() != State.READY && before.state() != State.STARTING) {
+            LOG.info("search indexing has resumed");
+        }
+        report(next);
+    }
+
+    private void report(IndexStatus next) {
+        if (next.state() == State.PAUSED && !next.equals(refreshCoordinator.status())) {
+            LOG.warn("the search index is paused: {}", next.reason());
+        }
+        store.counters().indexPaused.set(next.state() == State.PAUSED ? 1 : 0);
+        refreshCoordinator.report(next);
+    }
+
+    private IndexSettings settings() {
+        return store.settings().index();
+    }
+
+    /** The last project can be removed just before the server stops. */
+    private boolean hasStoredIndex() {
+        return settings().folder().filter(Files::isDirectory).isPresent();
+    }
+
+    private Path folder() throws IOException {
+        if (settings().folder().isPresent()) {
+            return settings().folder().get();
+        }
+        if (temporary == null) {
+            temporary = TemporaryIndexDirectory.in(Path.of(System.getProperty("java.io.tmpdir")));
+        }
+        return temporary.index();
+    }
+
+    private LogIndexWriter open() throws IOException {
+        LogIndexWriter open = new LogIndexWriter(folder(), store.settings().heapBytesMax());
+        files = open;
+        boolean hadRecords = committedNanos != 0
+                || behind.values().stream()
+                        .anyMatch(room -> room.oldest().filter(started::isAfter).isPresent());
+        if (open.isNew() && hadRecords && !rebuilds) {
+            LOG.warn("the search index is missing, and is built from the records");
+            rebuild("the index was missing");
+        }
+        committedNanos = System.nanoTime();
+        changed();
+        return open;
+    }
+
+    private void rebuild(String reason) {
+        rebuilds = true;
+        recovers = false;
+        store.counters().indexRebuilds.increment();
+        report(new IndexStatus(State.REBUILDING, reason, store.clock().millis(), reason));
+    }
+
+    /** Closes the index. The next round opens its last commit, and finds out whether that is damaged. */
+    private void failed(Throwable failure) {
+        try {
+            closeFiles();
+            if (failure instanceof LogIndexWriter.DamagedIndexException) {
+                refreshCoordinator.publish(IndexView.NONE);
+                LOG.warn("the search index is damaged, and is rebuilt from the records: {}", failure.getMessage());
+                LogIndexWriter.delete(folder());
+                rebuild("the index was damaged");
+            } else {
+                pause(failure);
+            }
+        } catch (IOException | RuntimeException further) {
+            further.addSuppressed(failure);
+            pause(further);
+        }
+        refreshCoordinator.pause(retryPause);
+        retryPause = Collections.min(List.of(retryPause.multipliedBy(2).plusSeconds(1), RETRY_PAUSE_MAX));
+    }
+
+    private void pause(Throwable failure) {
+        recovers = true;
+        // The reason reaches all who may search, so only the log has the names of files.
+        LOG.warn("the search index cannot be written: {}", failure.toString());
+        LOG.debug("the failure of the search index", failure);
+        report(refreshCoordinator
+                .status()
+                .with(State.PAUSED, "its files cannot be written; the server's log has the cause"));
+    }
+
+    private void closeFiles() throws IOException {
+        LogIndexWriter open = files;
+        files = null;
+        feeds.clear();
+        behind.clear();
+        sweepNanos = System.nanoTime();
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    private void finish() {
+        refreshCoordinator.publish(IndexView.NONE);
+        try {
+            try {
+                if (files != null && temporary == null && !isCommitted) {
+                    files.commit();
+                }
+            } finally {
+                closeFiles();
+            }
+            if (temporary != null) {
+                temporary.close();
+            }
+        } catch (IOException | RuntimeException failed) {
+            LOG.warn(
+                    "the search index was not stored; the next start continues from its last commit: {}",
+                    failed.toString());
+        }
+    }
+
+    /** Waits until the index is stored. The thread is not interrupted, because that would close Lucene's files. */
+    @Override
+    public void close() {
+        refreshCoordinator.close();
+        try {
+            thread.join();
+        } catch (InterruptedException hurried) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

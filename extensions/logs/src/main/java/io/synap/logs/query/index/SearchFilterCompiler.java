@@ -1,0 +1,61 @@
+package io.synap.logs.query.index;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Compiles record filters to predicates, with the same semantics as in lists. Confined to one thread, which may wait.
+ */
+final class SearchFilterCompiler {
+    private static final String PATTERN = "pattern_id";
+    /** All patterns can be read for each. */
+    private static final int PATTERN_IDS_MAX = 32;
+
+    private final StoredPatternReader patterns;
+    private int patternIds;
+
+    SearchFilterCompiler(ProjectRooms rooms) {
+        patterns = new StoredPatternReader(rooms);
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT */
+    SearchPredicate of(String field, String operator, JsonNode argument) {
+        ObjectNode one = SnakeCaseJson.MAPPER.createObjectNode().set(field + "__" + operator, argument);
+        Predicate<Found> filter = LogRecordQuery.filter(one);
+        if (!LuceneDocumentBuilder.isIndexed(field)) {
+            return new SearchPredicate.Unindexed(filter);
+        }
+        if (field.equals("level") || !Set.of("eq", "ne", "in").contains(operator)) {
+            return new SearchPredicate.Value(
+                    field, LogRecordQuery.FIELDS.filterOfTexts(field, operator, argument), null);
+        }
+        List<String> values = argument.isArray()
+                ? argument.valueStream().map(JsonNode::asText).toList()
+                : operator.equals("in") ? List.of(argument.asText().split(",", -1)) : List.of(argument.asText());
+        SearchPredicate among =
+                field.equals(PATTERN) ? ofPatterns(values) : SearchPredicate.Value.among(field, Set.copyOf(values));
+        return operator.equals("ne") ? new SearchPredicate.Not(among) : among;
+    }
+
+    /** The records of these patterns, and of those that were merged into them. */
+    SearchPredicate ofPatterns(Collection<String> ids) {
+        patternIds += ids.size();
+        if (patternIds > PATTERN_IDS_MAX) {
+            throw ExtensionRequest.invalid("a search names at most " + PATTERN_IDS_MAX + " patterns");
+        }
+        Set<String> all = new HashSet<>();
+        ids.forEach(id -> all.addAll(id.isEmpty() ? Set.of(id) : patterns.ids(id)));
+        return SearchPredicate.Value.among(PATTERN, all);
+    }
+}

@@ -1,0 +1,163 @@
+package io.synap.logs.query.index;
+
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Predicate;
+import org.apache.lucene.util.FixedBitSet;
+import org.jspecify.annotations.Nullable;
+
+/** A predicate that a record must match. The index decides for most records, and {@link #test} for the others. */
+interface SearchPredicate {
+    /**
+     * Documents of a segment.
+     *
+     * @param possible all that can pass
+     * @param unsure those of them whose records must be read
+     */
+    record Match(FixedBitSet possible, FixedBitSet unsure) {
+        FixedBitSet sure() {
+            FixedBitSet sure = possible.clone();
+            sure.andNot(unsure);
+            return sure;
+        }
+    }
+
+    /** Does not change {@code within}, and returns sets of its own. */
+    Match match(SegmentSearcher segment, FixedBitSet within) throws IOException;
+
+    boolean test(Found record);
+
+    /** All of some conditions. */
+    record All(List<SearchPredicate> parts) implements SearchPredicate {
+        @Override
+        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+            FixedBitSet possible = within.clone();
+            FixedBitSet unsure = segment.none();
+            for (int i = 0; i < parts.size() && !possible.scanIsEmpty(); i++) {
+                segment.checkTime();
+                Match part = parts.get(i).match(segment, possible);
+                possible = part.possible();
+                unsure.or(part.unsure());
+            }
+            unsure.and(possible);
+            return new Match(possible, unsure);
+        }
+
+        @Override
+        public boolean test(Found record) {
+            return parts.stream().allMatch(part -> part.test(record));
+        }
+    }
+
+    /** The opposite of a condition. */
+    record Not(SearchPredicate part) implements SearchPredicate {
+        @Override
+        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+            Match opposite = part.match(segment, within);
+            FixedBitSet possible = within.clone();
+            possible.andNot(opposite.sure());
+            return new Match(possible, opposite.unsure());
+        }
+
+        @Override
+        public boolean test(Found record) {
+            return !part.test(record);
+        }
+    }
+
+    static SearchPredicate any(List<SearchPredicate> parts) {
+        return new Not(new All(parts.stream().<SearchPredicate>map(Not::new).toList()));
+    }
+
+    /** A condition about which the index knows nothing. */
+    record Unindexed(Predicate<Found> filter) implements SearchPredicate {
+        @Override
+        public Match match(SegmentSearcher segment, FixedBitSet within) {
+            return new Match(within.clone(), within.clone());
+        }
+
+        @Override
+        public boolean test(Found record) {
+            return filter.test(record);
+        }
+    }
+
+    /** Excludes the records that the index knows to fail a condition, and lets all others pass. */
+    record Hint(SearchPredicate part) implements SearchPredicate {
+        @Override
+        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+            return new Match(part.match(segment, within).possible(), segment.none());
+        }
+
+        @Override
+        public boolean test(Found record) {
+            return true;
+        }
+    }
+
+    /** A condition on the labels of the stream. */
+    record Labels(Predicate<SortedMap<String, String>> filter) implements SearchPredicate {
+        @Override
+        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+            return new Match(
+                    segment.withValue(
+                            LuceneDocumentBuilder.STREAM,
+                            stream -> filter.test(LuceneDocumentBuilder.labelsOf(stream)),
+                            within),
+                    segment.none());
+        }
+
+        @Override
+        public boolean test(Found record) {
+            return filter.test(record.labels());
+        }
+    }
+
+    /**
+     * A condition on the value of an indexed field.
+     *
+     * @param filter gets an empty text for no value
+     * @param only the values that pass, if they are known; otherwise the filter is tried on all values of the segment
+     */
+    record Value(
+            String field,
+            Predicate<String> filter,
+            @Nullable Set<String> only) implements SearchPredicate {
+        static Value among(String field, Set<String> values) {
+            return new Value(field, values::contains, values.contains("") ? null : values);
+        }
+
+        @Override
+        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+            boolean passesWithout = filter.test("");
+            FixedBitSet found = only == null
+                    ? segment.withValue(field, passesWithout ? filter.negate() : filter, within)
+                    : segment.withAnyKey(field, only, within);
+            if (passesWithout) {
+                found.xor(within);
+            }
+            FixedBitSet unsure = unindexed(segment, field, within);
+            found.or(unsure);
+            return new Match(found, unsure);
+        }
+
+        /** The documents that can have a value which is not indexed. */
+        static FixedBitSet unindexed(SegmentSearcher segment, String field, FixedBitSet within) throws IOException {
+            FixedBitSet found = segment.withKey(field, "", within);
+            if (field.startsWith(ListQuerySchema.ATTRIBUTES)) {
+                found.or(segment.withKey(LuceneDocumentBuilder.MORE_ATTRIBUTES, "", within));
+            }
+            return found;
+        }
+
+        @Override
+        public boolean test(Found record) {
+            return filter.test(LogRecordQuery.FIELDS.textOf(field, record));
+        }
+    }
+}

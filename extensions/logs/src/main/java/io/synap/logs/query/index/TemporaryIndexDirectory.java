@@ -1,0 +1,75 @@
+package io.synap.logs.query.index;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import org.apache.lucene.store.Directory;
+import org.apache.lucene.store.FSDirectory;
+import org.apache.lucene.store.Lock;
+import org.apache.lucene.util.IOUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The folder for the index of a server without persistence. The server holds a lock in it, so the next server can tell which
+ * folders were left by one that was killed. Confined to one thread.
+ */
+final class TemporaryIndexDirectory implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(TemporaryIndexDirectory.class);
+    private static final String PREFIX = "synap-log-index";
+    private static final String LOCK = "server.lock";
+
+    private final Path folder;
+    private final Lock lock;
+
+    /** @throws IOException also if another server holds the lock */
+    private TemporaryIndexDirectory(Path folder) throws IOException {
+        this.folder = folder;
+        try (Directory directory = FSDirectory.open(folder)) {
+            lock = directory.obtainLock(LOCK);
+        }
+    }
+
+    /** Creates a folder, and removes those of the same user that no server has. */
+    static TemporaryIndexDirectory in(Path parent) throws IOException {
+        TemporaryIndexDirectory own = new TemporaryIndexDirectory(Files.createTempDirectory(parent, PREFIX));
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(parent, PREFIX + "*")) {
+            all.forEach(own::removeIfLeft);
+        } catch (IOException unlisted) {
+            LOG.debug("the temporary folder cannot be listed", unlisted);
+        }
+        return own;
+    }
+
+    private void removeIfLeft(Path other) {
+        try {
+            // A server that has an index has taken its lock before.
+            if (Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
+                    && Files.getOwner(other, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(folder))
+                    && Files.exists(indexOf(other))) {
+                new TemporaryIndexDirectory(other).close();
+            }
+        } catch (IOException inUse) {
+            LOG.debug("the folder {} stays: {}", other, inUse.toString());
+        }
+    }
+
+    Path index() {
+        return indexOf(folder);
+    }
+
+    private static Path indexOf(Path folder) {
+        return folder.resolve("index");
+    }
+
+    /** Removes the folder. */
+    @Override
+    public void close() throws IOException {
+        try (lock) {
+            IOUtils.rm(folder);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.synap.logs.query.logql;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** A template of {@code line_format} or {@code label_format}, in a subset of Go's syntax. Immutable. */
+public record GoTemplate(List<Term> terms) {
+    /** The most characters of the output, and of every text on the way to it. */
+    static final int LENGTH_MAX = 256 << 10;
+
+    /** A part of a template. Its value is a String, Long, Double, Boolean or Instant. */
+    interface Term {
+        /** @throws IllegalArgumentException if a function cannot use its arguments */
+        Object value(Scope scope);
+    }
+
+    /** What one run of a template sees. The variable "." is set inside {@code with}. */
+    record Scope(PipelineEntry entry, Map<String, Object> variables) {}
+
+    /** Empty if the template fails; the entry then has the error. */
+    Optional<String> render(PipelineEntry entry) {
+        try {
+            return Optional.of(text(new Scope(entry, new HashMap<>())));
+        } catch (IllegalArgumentException failed) {
+            entry.fail("TemplateFormatErr", failed.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    String text(Scope scope) {
+        StringBuilder text = new StringBuilder();
+        for (Term term : terms) {
+            String part = GoValueFormatter.text(term.value(scope));
+            scope.entry().countTemplateChars(part.length());
+            checkLength(text.append(part).length());
+        }
+        return text.toString();
+    }
+
+    public static void checkLength(long length) {
+        if (length > LENGTH_MAX) {
+            throw new IllegalArgumentException("the text would be longer than " + LENGTH_MAX + " characters");
+        }
+    }
+}

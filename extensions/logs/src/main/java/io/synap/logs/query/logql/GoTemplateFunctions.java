@@ -1,0 +1,362 @@
+package io.synap.logs.query.logql;
+
+import io.synap.extension.text.BoundedRegexCompiler;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import io.synap.logs.query.logql.GoTemplate.Term;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.math.RoundingMode;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoField;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.function.LongBinaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The functions of templates, with the names and the order of arguments that they have in Loki. */
+final class GoTemplateFunctions {
+    private static final int ANY = Integer.MAX_VALUE;
+    private static final Map<String, Definition> DEFINITIONS = new HashMap<>();
+
+    private record Definition(int least, int most, Function<Arguments, Object> body) {}
+
+    private record Arguments(List<Object> values) {
+        String text(int index) {
+            return GoValueFormatter.text(values.get(index));
+        }
+
+        /** As in Loki, a text that is no number counts as 0. */
+        double number(int index) {
+            try {
+                return values.get(index) instanceof Number number
+                        ? number.doubleValue()
+                        : QuantityParser.number(text(index));
+            } catch (IllegalArgumentException _) {
+                return 0;
+            }
+        }
+
+        long whole(int index) {
+            if (values.get(index) instanceof Number number) {
+                return number.longValue();
+            }
+            try {
+                return Long.parseLong(text(index).replaceFirst("\\.0+$", ""));
+            } catch (NumberFormatException _) {
+                return 0;
+            }
+        }
+
+        Instant time(int index) {
+            if (values.get(index) instanceof Instant time) {
+                return time;
+            }
+            throw new IllegalArgumentException("expected a time, such as __timestamp__");
+        }
+
+        int compare(int index) {
+            if (values.getFirst() instanceof Number != values.get(index) instanceof Number) {
+                throw new IllegalArgumentException(
+                        "incompatible types for comparison; convert a label with int or float64");
+            }
+            if (values.getFirst() instanceof Long one && values.get(index) instanceof Long other) {
+                return one.compareTo(other);
+            }
+            return values.getFirst() instanceof Number
+                    ? Double.compare(number(0), number(index))
+                    : text(0).compareTo(text(index));
+        }
+    }
+
+    static {
+        defineTexts();
+        defineCuts();
+        defineLogic();
+        defineNumbers();
+        defineTimes();
+    }
+
+    private final BoundedRegexCompiler regexes;
+
+    GoTemplateFunctions(BoundedRegexCompiler regexes) {
+        this.regexes = regexes;
+    }
+
+    static boolean isTrue(Object value) {
+        return switch (value) {
+            case Boolean truth -> truth;
+            case String text -> !text.isEmpty();
+            case Number number -> number.doubleValue() != 0;
+            default -> true;
+        };
+    }
+
+    /** @throws IllegalArgumentException if there is no such function with this many arguments */
+    Term call(String name, List<Term> terms) {
+        if (terms.isEmpty() && (name.equals("__line__") || name.equals("__timestamp__"))) {
+            return name.equals("__line__")
+                    ? scope -> scope.entry().text()
+                    : scope -> Instant.EPOCH.plusNanos(scope.entry().nanos());
+        }
+        if (!terms.isEmpty() && (name.equals("and") || name.equals("or"))) {
+            return scope -> firstThatIs(name.equals("or"), terms, scope);
+        }
+        Definition definition =
+                name.equals("count") || name.equals("regexReplaceAll") || name.equals("regexReplaceAllLiteral")
+                        ? withRegex(name, terms)
+                        : DEFINITIONS.get(name);
+        if (definition == null) {
+            throw GoTemplateParser.invalid("function \"" + name + "\" is not supported");
+        }
+        if (terms.size() < definition.least() || terms.size() > definition.most()) {
+            throw GoTemplateParser.invalid("wrong number of arguments for " + name);
+        }
+        return scope -> {
+            List<Object> values = new ArrayList<>();
+            long length = 0;
+            for (Term term : terms) {
+                Object value = term.value(scope);
+                length += value instanceof String text
+                        ? text.length()
+                        : value instanceof Map ? GoValueFormatter.text(value).length() : 0;
+                GoTemplate.checkLength(length);
+                values.add(value);
+            }
+            scope.entry().countTemplateChars(length);
+            Object result = definition.body().apply(new Arguments(values));
+            scope.entry().countTemplateChars(result instanceof String text ? text.length() : 0);
+            return result;
+        };
+    }
+
+    private static Object firstThatIs(boolean truth, List<Term> terms, GoTemplate.Scope scope) {
+        Object value = "";
+        for (Term term : terms) {
+            value = term.value(scope);
+            if (isTrue(value) == truth) {
+                break;
+            }
+        }
+        return value;
+    }
+
+    private Definition withRegex(String name, List<Term> terms) {
+        if (terms.isEmpty() || !(terms.getFirst() instanceof GoTemplateParser.Constant(String regex))) {
+            throw GoTemplateParser.invalid("the first argument of " + name + " must be a regular expression in quotes");
+        }
+        Pattern pattern = regexes.compile(regex);
+        if (name.equals("count")) {
+            return new Definition(2, 2, in -> regexes.forEachMatch(pattern, in.text(1), _ -> {}));
+        }
+        return new Definition(3, 3, in -> {
+            String text = in.text(1);
+            StringBuilder result = new StringBuilder();
+            int[] next = {0};
+            regexes.forEachMatch(pattern, text, (Matcher match) -> {
+                result.append(text, next[0], match.start())
+                        .append(name.endsWith("Literal") ? in.text(2) : BoundedRegexCompiler.expand(in.text(2), match));
+                GoTemplate.checkLength(result.length());
+                next[0] = match.end();
+            });
+            return result.append(text, next[0], text.length()).toString();
+        });
+    }
+
+    private static void define(String names, int least, int most, Function<Arguments, Object> body) {
+        Stream.of(names.split(" ")).forEach(name -> DEFINITIONS.put(name, new Definition(least, most, body)));
+    }
+
+    private static void define(String names, int arguments, Function<Arguments, Object> body) {
+        define(names, arguments, arguments, body);
+    }
+
+    private static void defineTexts() {
+        define("lower ToLower", 1, in -> in.text(0).toLowerCase(Locale.ROOT));
+        define("upper ToUpper", 1, in -> in.text(0).toUpperCase(Locale.ROOT));
+        define("title", 1, in -> TemplateStringFunctions.title(in.text(0)));
+        define("replace", 3, in -> TemplateStringFunctions.replace(in.text(2), in.text(0), in.text(1), -1));
+        define("Replace", 4, in -> TemplateStringFunctions.replace(in.text(0), in.text(1), in.text(2), in.whole(3)));
+        define("repeat", 2, in -> TemplateStringFunctions.repeat(in.text(1), in.whole(0)));
+        define("indent", 2, in -> TemplateStringFunctions.indent(in.text(1), in.whole(0)));
+        define("nindent", 2, in -> "\n" + TemplateStringFunctions.indent(in.text(1), in.whole(0)));
+        define(
+                "printf",
+                1,
+                ANY,
+                in -> GoValueFormatter.printf(
+                        in.text(0), in.values().subList(1, in.values().size())));
+        define(
+                "print",
+                0,
+                ANY,
+                in -> IntStream.range(0, in.values().size())
+                        .mapToObj(i -> (i == 0
+                                                || in.values().get(i) instanceof String
+                                                || in.values().get(i - 1) instanceof String
+                                        ? ""
+                                        : " ")
+                                + in.text(i))
+                        .collect(Collectors.joining()));
+        define("len", 1, in -> (long)
+                (in.values().getFirst() instanceof Map<?, ?> labels
+                        ? labels.size()
+                        : in.text(0).getBytes(StandardCharsets.UTF_8).length));
+        define("index", 2, in -> {
+            if (in.values().getFirst() instanceof Map<?, ?> labels) {
+                return Objects.toString(labels.get(in.text(1)), "");
+            }
+            throw new IllegalArgumentException("index takes the labels, as in index . \"name\"");
+        });
+        define("b64enc", 1, in -> Base64.getEncoder().encodeToString(in.text(0).getBytes(StandardCharsets.UTF_8)));
+        define("b64dec", 1, in -> new String(Base64.getDecoder().decode(in.text(0)), StandardCharsets.UTF_8));
+        define(
+                "urlencode urlquery",
+                1,
+                in -> URLEncoder.encode(in.text(0), StandardCharsets.UTF_8)
+                        .replace("*", "%2A")
+                        .replace("%7E", "~"));
+        define("urldecode", 1, in -> URLDecoder.decode(in.text(0), StandardCharsets.UTF_8));
+    }
+
+    private static void defineCuts() {
+        define("trim TrimSpace", 1, in -> in.text(0).strip());
+        define("trimAll", 2, in -> TemplateStringFunctions.trim(in.text(1), in.text(0), true, true));
+        define("Trim", 2, in -> TemplateStringFunctions.trim(in.text(0), in.text(1), true, true));
+        define("TrimLeft", 2, in -> TemplateStringFunctions.trim(in.text(0), in.text(1), true, false));
+        define("TrimRight", 2, in -> TemplateStringFunctions.trim(in.text(0), in.text(1), false, true));
+        define("trimPrefix", 2, in -> TemplateStringFunctions.withoutPrefix(in.text(1), in.text(0)));
+        define("TrimPrefix", 2, in -> TemplateStringFunctions.withoutPrefix(in.text(0), in.text(1)));
+        define("trimSuffix", 2, in -> TemplateStringFunctions.withoutSuffix(in.text(1), in.text(0)));
+        define("TrimSuffix", 2, in -> TemplateStringFunctions.withoutSuffix(in.text(0), in.text(1)));
+        define(
+                "trunc",
+                2,
+                in -> in.whole(0) < 0
+                        ? TemplateStringFunctions.last(in.text(1), -in.whole(0))
+                        : TemplateStringFunctions.part(in.text(1), 0, in.whole(0)));
+        define(
+                "substr",
+                3,
+                in -> TemplateStringFunctions.part(in.text(2), in.whole(0), in.whole(1) < 0 ? ANY : in.whole(1)));
+        define(
+                "alignLeft",
+                2,
+                in -> in.whole(0) < 0
+                        ? in.text(1)
+                        : TemplateStringFunctions.padded(
+                                TemplateStringFunctions.part(in.text(1), 0, in.whole(0)), in.whole(0), true, " "));
+        define(
+                "alignRight",
+                2,
+                in -> in.whole(0) < 0
+                        ? in.text(1)
+                        : TemplateStringFunctions.padded(
+                                TemplateStringFunctions.last(in.text(1), in.whole(0)), in.whole(0), false, " "));
+    }
+
+    private static void defineLogic() {
+        define("contains", 2, in -> in.text(1).contains(in.text(0)));
+        define("hasPrefix", 2, in -> in.text(1).startsWith(in.text(0)));
+        define("hasSuffix", 2, in -> in.text(1).endsWith(in.text(0)));
+        define("default", 2, in -> in.values().get(isTrue(in.values().get(1)) ? 1 : 0));
+        define("not", 1, in -> !isTrue(in.values().getFirst()));
+        define("eq", 2, ANY, in -> IntStream.range(1, in.values().size()).anyMatch(i -> in.compare(i) == 0));
+        define("ne", 2, in -> in.compare(1) != 0);
+        define("lt", 2, in -> in.compare(1) < 0);
+        define("le", 2, in -> in.compare(1) <= 0);
+        define("gt", 2, in -> in.compare(1) > 0);
+        define("ge", 2, in -> in.compare(1) >= 0);
+    }
+
+    private static void defineNumbers() {
+        define("int", 1, in -> in.whole(0));
+        define("float64", 1, in -> in.number(0));
+        define("ceil", 1, in -> Math.ceil(in.number(0)));
+        define("floor", 1, in -> Math.floor(in.number(0)));
+        define("round", 2, 3, in -> {
+            double factor = Math.pow(10, in.number(1));
+            double scaled = in.number(0) * factor;
+            return (scaled % 1 >= (in.values().size() == 3 ? in.number(2) : 0.5)
+                            ? Math.ceil(scaled)
+                            : Math.floor(scaled))
+                    / factor;
+        });
+        define("bytes", 1, in -> QuantityParser.bytes(in.text(0)));
+        define("duration duration_seconds", 1, in -> QuantityParser.seconds(in.text(0)));
+        define("mod", 2, in -> in.whole(0) % divisor(in.whole(1)));
+        defineArithmetic("add", Long::sum, BigDecimal::add);
+        defineArithmetic("sub", (one, other) -> one - other, BigDecimal::subtract);
+        defineArithmetic(
+                "mul", (one, other) -> one * other, (one, other) -> one.multiply(other, MathContext.DECIMAL128));
+        defineArithmetic("div", (one, other) -> one / divisor(other), (one, other) -> {
+            divisor(other.signum());
+            return one.divide(other, 16, RoundingMode.HALF_UP);
+        });
+        defineArithmetic("min", Math::min, BigDecimal::min);
+        defineArithmetic("max", Math::max, BigDecimal::max);
+    }
+
+    /** The name with an "f" calculates with decimals, so that 0.1 and 0.2 make 0.3. */
+    private static void defineArithmetic(String name, LongBinaryOperator wholes, BinaryOperator<BigDecimal> decimals) {
+        define(
+                name,
+                1,
+                ANY,
+                in -> IntStream.range(0, in.values().size())
+                        .mapToLong(in::whole)
+                        .reduce(wholes)
+                        .orElseThrow());
+        define(
+                name + "f",
+                1,
+                ANY,
+                in -> IntStream.range(0, in.values().size())
+                        .mapToDouble(in::number)
+                        .reduce((one, other) -> decimals.apply(BigDecimal.valueOf(one), BigDecimal.valueOf(other))
+                                .doubleValue())
+                        .orElseThrow());
+    }
+
+    private static void defineTimes() {
+        define("now", 0, _ -> Instant.now());
+        define("date", 2, in -> GoValueFormatter.date(in.text(0), in.time(1)));
+        define("unixEpoch", 1, in -> Long.toString(in.time(0).getEpochSecond()));
+        define("unixEpochMillis", 1, in -> Long.toString(in.time(0).toEpochMilli()));
+        define(
+                "unixEpochNanos",
+                1,
+                in -> Long.toString(
+                        in.time(0).getEpochSecond() * 1_000_000_000 + in.time(0).get(ChronoField.NANO_OF_SECOND)));
+        define("unixToTime", 1, in -> {
+            long count = Long.parseLong(in.text(0));
+            return switch (in.text(0).length()) {
+                case 5 -> Instant.ofEpochSecond(count * 86_400);
+                case 10 -> Instant.ofEpochSecond(count);
+                case 13 -> Instant.ofEpochMilli(count);
+                case 16 -> Instant.ofEpochSecond(count / 1_000_000, count % 1_000_000 * 1000);
+                case 19 -> Instant.EPOCH.plusNanos(count);
+                default -> throw new IllegalArgumentException("unixToTime takes 5, 10, 13, 16 or 19 digits");
+            };
+        });
+    }
+
+    private static long divisor(long value) {
+        if (value == 0) {
+            throw new IllegalArgumentException("division by zero");
+        }
+        return value;
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.logs.query.logql;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The parsers {@code json} and {@code unpack}. Labels extracted before a syntax error are kept. Stateless. */
+final class JsonParserStages {
+    private static final String ERROR = "JSONParserErr";
+
+    private static final JsonFactory FACTORY = JsonFactory.builder()
+            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .enable(JsonReadFeature.ALLOW_UNESCAPED_CONTROL_CHARS)
+            .build();
+
+    private interface Reading {
+        void read(JsonParser json) throws IOException;
+    }
+
+    private JsonParserStages() {}
+
+    /** Makes a label of every string, number and boolean outside of arrays. */
+    static void flatten(PipelineEntry entry) {
+        read(entry, false, json -> flatten(json, "", entry));
+    }
+
+    /** Makes labels of the strings of an object, and takes its field {@code _entry} as the line. */
+    static void unpack(PipelineEntry entry) {
+        if (entry.text().isEmpty()) {
+            return;
+        }
+        read(entry, false, json -> {
+            Map<String, String> fields = new LinkedHashMap<>();
+            while (json.nextToken() == JsonToken.FIELD_NAME) {
+                if (json.nextToken() == JsonToken.VALUE_STRING) {
+                    fields.put(json.currentName(), json.getText());
+                }
+                json.skipChildren();
+            }
+            String text = fields.remove("_entry");
+            if (text != null) {
+                entry.text(text);
+                fields.forEach((key, value) -> entry.extract(LabelSets.name(key), value));
+            }
+        });
+    }
+
+    /** Makes a label of the value at a path. An object or an array stays JSON; a missing value is empty. */
+    static void select(PipelineEntry entry, String name, List<Object> path) {
+        String text = entry.text();
+        if (text.isEmpty()) {
+            return;
+        }
+        read(entry, true, json -> {
+            String label = entry.freeName(name);
+            entry.set(label, entry.get(label));
+            for (Object step : path) {
+                if (!enter(json, step)) {
+                    return;
+                }
+            }
+            if (json.currentToken().isStructStart()) {
+                int start = (int) json.currentTokenLocation().getCharOffset();
+                entry.set(label, text.substring(start, (int)
+                        json.skipChildren().currentLocation().getCharOffset()));
+            } else {
+                entry.set(label, json.currentToken() == JsonToken.VALUE_NULL ? "" : json.getText());
+            }
+        });
+    }
+
+    /**
+     * The keys and indexes of a path such as {@code servers[0].headers["User-Agent"]}.
+     *
+     * @throws IllegalArgumentException for another text
+     */
+    static List<Object> path(String expression) {
+        String text = expression.strip();
+        List<Object> path = new ArrayList<>();
+        int next = 0;
+        do {
+            int end = text.startsWith("[\"", next) ? GoStringLiterals.end(text, next + 1) : text.indexOf(']', next);
+            String inner = text.startsWith("[", next) && text.startsWith("]", end) ? text.substring(next + 1, end) : "";
+            if (inner.startsWith("\"") || inner.matches("[0-9]{1,9}")) {
+                path.add(inner.startsWith("\"") ? GoStringLiterals.read(inner) : Integer.valueOf(inner));
+                next = end + 1;
+                continue;
+            }
+            int start = next == 0 ? 0 : next + 1;
+            end = start;
+            while (end < text.length() && LabelSets.isOfName(text.charAt(end))) {
+                end++;
+            }
+            if (end == start || LogQlLexer.isDigit(text.charAt(start)) || (next > 0 && text.charAt(next) != '.')) {
+                throw new IllegalArgumentException(
+                        "cannot parse expression [" + expression + "]: write a path such as a.b[0][\"c-d\"]");
+            }
+            path.add(text.substring(start, end));
+            next = end;
+        } while (next < text.length());
+        return path;
+    }
+
+    private static boolean enter(JsonParser json, Object step) throws IOException {
+        if (json.currentToken() != (step instanceof Integer ? JsonToken.START_ARRAY : JsonToken.START_OBJECT)) {
+            return false;
+        }
+        for (int index = 0; !json.nextToken().isStructEnd(); index++) {
+            Object key = index;
+            if (json.currentToken() == JsonToken.FIELD_NAME) {
+                key = json.currentName();
+                json.nextToken();
+            }
+            if (key.equals(step)) {
+                return true;
+            }
+            json.skipChildren();
+        }
+        return false;
+    }
+
+    private static void flatten(JsonParser json, String prefix, PipelineEntry entry) throws IOException {
+        while (!entry.isFull() && json.nextToken() == JsonToken.FIELD_NAME) {
+            String key =
+                    prefix.isEmpty() ? LabelSets.name(json.currentName()) : LabelSets.sanitized(json.currentName());
+            String name = prefix.isEmpty() || key.isEmpty() ? prefix + key : prefix + "_" + key;
+            JsonToken value = json.nextToken();
+            if (value == JsonToken.START_OBJECT) {
+                flatten(json, name, entry);
+            } else if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
+                entry.extract(name, json.getText());
+            } else {
+                json.skipChildren();
+            }
+        }
+    }
+
+    private static void read(PipelineEntry entry, boolean takesArray, Reading reading) {
+        String text = entry.text().stripLeading();
+        if (!text.startsWith("{") && !(takesArray && text.startsWith("["))) {
+            entry.fail(ERROR, "the line is not a JSON object");
+            return;
+        }
+        try (JsonParser json = FACTORY.createParser(entry.text())) {
+            json.nextToken();
+            reading.read(json);
+        } catch (IOException _) {
+            entry.fail(ERROR, "the line is not valid JSON");
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.synap.logs.query.logql;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** The labels that make a group: {@code by} or {@code on} these names, or {@code without} or {@code ignoring} them. */
+record LabelGrouping(boolean isWithout, Set<String> names) {
+    static final LabelGrouping ALL_LABELS = new LabelGrouping(true, Set.of());
+    static final LabelGrouping NO_LABELS = new LabelGrouping(false, Set.of());
+
+    SortedMap<String, String> of(Map<String, String> labels) {
+        SortedMap<String, String> group = new TreeMap<>();
+        labels.forEach((name, value) -> {
+            if (names.contains(name) != isWithout && !value.isEmpty()) {
+                group.put(name, value);
+            }
+        });
+        return group;
+    }
+
+    SortedMap<String, String> of(PipelineEntry entry) {
+        if (isWithout) {
+            return of(entry.line().labels());
+        }
+        SortedMap<String, String> group = new TreeMap<>();
+        for (String name : names) {
+            String value = entry.get(name);
+            if (!value.isEmpty()) {
+                group.put(name, value);
+            }
+        }
+        return group;
+    }
+
+    Map<SortedMap<String, String>, List<MetricSeries>> split(List<MetricSeries> series) {
+        return series.stream()
+                .collect(Collectors.groupingBy(each -> of(each.labels()), LinkedHashMap::new, Collectors.toList()));
+    }
+}

@@ -1,0 +1,80 @@
+package io.synap.logs.query.logql;
+
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Rules for names and sets of labels. Stateless. */
+public final class LabelSets {
+    static final String ERROR = "__error__";
+    static final String ERROR_DETAILS = "__error_details__";
+
+    public static final Comparator<SortedMap<String, String>> ORDER = (left, right) -> {
+        Iterator<Map.Entry<String, String>> others = right.entrySet().iterator();
+        for (Map.Entry<String, String> one : left.entrySet()) {
+            if (!others.hasNext()) {
+                return 1;
+            }
+            Map.Entry<String, String> other = others.next();
+            int order = one.getKey().equals(other.getKey())
+                    ? one.getValue().compareTo(other.getValue())
+                    : one.getKey().compareTo(other.getKey());
+            if (order != 0) {
+                return order;
+            }
+        }
+        return others.hasNext() ? -1 : 0;
+    };
+
+    private LabelSets() {}
+
+    /** A key as the name of a label: other characters than ASCII letters and digits become "_", and no digit is first. */
+    public static String name(String key) {
+        String name = sanitized(key);
+        return !name.isEmpty() && LogQlLexer.isDigit(name.charAt(0)) ? "_" + name : name;
+    }
+
+    /** As a selector: {@code {a="b", c="d"}}. */
+    public static String text(Map<String, String> labels) {
+        return new TreeMap<>(labels)
+                .entrySet().stream()
+                        .map(label -> label.getKey() + "=" + GoStringLiterals.write(label.getValue()))
+                        .collect(Collectors.joining(", ", "{", "}"));
+    }
+
+    static String sanitized(String key) {
+        for (int i = 0; i < key.length(); i++) {
+            if (!isOfName(key.charAt(i))) {
+                StringBuilder name = new StringBuilder();
+                key.strip().codePoints().forEach(each -> name.append(isOfName(each) ? (char) each : '_'));
+                return name.toString();
+            }
+        }
+        return key;
+    }
+
+    static boolean isOfName(int character) {
+        return character == '_' || (character < 128 && Character.isLetterOrDigit(character));
+    }
+
+    /** An estimate of the heap that the labels take. */
+    public static long bytes(Map<String, String> labels) {
+        long bytes = 64;
+        for (Map.Entry<String, String> label : labels.entrySet()) {
+            bytes += bytes(label.getKey(), label.getValue());
+        }
+        return bytes;
+    }
+
+    static long bytes(String name, String value) {
+        return 96 + bytes(name) + bytes(value);
+    }
+
+    /** A text with one character outside of Latin-1 takes two bytes for each. */
+    static long bytes(String text) {
+        return 2L * text.length();
+    }
+}

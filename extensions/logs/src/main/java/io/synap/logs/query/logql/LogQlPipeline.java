@@ -1,0 +1,72 @@
+package io.synap.logs.query.logql;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** A selector with the stages that follow it. Immutable. */
+public final class LogQlPipeline {
+    private final LogStreamSelector selector;
+    private final List<PipelineStage> stages;
+
+    LogQlPipeline(LogStreamSelector selector, List<PipelineStage> stages) {
+        this.selector = selector;
+        this.stages = List.copyOf(stages);
+    }
+
+    public LogStreamSelector selector() {
+        return selector;
+    }
+
+    /** Whether a stage can drop or change a line. */
+    public boolean hasStages() {
+        return !stages.isEmpty();
+    }
+
+    /** What to read for this pipeline. */
+    public LogLineSource.Scan scan(long fromNanos, long toNanos) {
+        List<String> substrings = stages.stream()
+                .takeWhile(stage -> stage.kind() != PipelineStage.Kind.CHANGES_TEXT)
+                .filter(stage -> stage.kind() == PipelineStage.Kind.FILTERS_TEXT)
+                .flatMap(stage -> stage.needs().stream())
+                .toList();
+        return new LogLineSource.Scan(selector, fromNanos, toNanos, substrings);
+    }
+
+    /** Runs the stages on a line of a stream that the {@link #selector} accepts. Returns null if they drop it. */
+    public @Nullable LabeledLogLine apply(LabeledLogLine line) {
+        PipelineEntry entry = process(line);
+        return entry == null ? null : entry.line();
+    }
+
+    @Nullable
+    PipelineEntry process(LabeledLogLine line) {
+        PipelineEntry entry = new PipelineEntry(line);
+        for (PipelineStage stage : stages) {
+            if (!stage.passes().test(entry)) {
+                return null;
+            }
+        }
+        return entry;
+    }
+
+    /** The labels that the stages depend on; empty if they need the text. */
+    Optional<Set<String>> labelsRead() {
+        return stages.stream().allMatch(stage -> stage.kind() == PipelineStage.Kind.ONLY_LABELS)
+                ? Optional.of(
+                        stages.stream().flatMap(stage -> stage.needs().stream()).collect(Collectors.toSet()))
+                : Optional.empty();
+    }
+
+    /** For a query that keeps no label. As in Loki, parsers that nothing depends on do not run, and so cannot fail. */
+    LogQlPipeline withoutUnusedParsers() {
+        List<PipelineStage> others = stages.stream()
+                .filter(stage -> stage.kind() != PipelineStage.Kind.PARSES)
+                .toList();
+        return others.stream().allMatch(stage -> stage.kind() == PipelineStage.Kind.FILTERS_TEXT)
+                ? new LogQlPipeline(selector, others)
+                : this;
+    }
+}

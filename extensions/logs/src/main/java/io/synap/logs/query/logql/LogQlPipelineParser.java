@@ -1,0 +1,268 @@
+package io.synap.logs.query.logql;
+
+import io.synap.extension.text.BoundedRegexCompiler;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import io.synap.logs.query.logql.LogQlLexer.Token;
+import io.synap.logs.query.logql.PipelineStage.Kind;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Parses a selector and its stages. */
+final class LogQlPipelineParser {
+    private static final Pattern COLOR =
+            Pattern.compile("[\\x1b\\x9b](\\[[0-?]*[ -/]*[@-~]|\\][^\\x07]{0,256}\\x07|[(#][0-9A-B])");
+
+    private final LogQlTokenStream tokens;
+    private final LogStreamSelector selector;
+    private final List<PipelineStage> stages = new ArrayList<>();
+
+    /** Reads the selector. */
+    LogQlPipelineParser(LogQlTokenStream tokens) {
+        this.tokens = tokens;
+        Token start = tokens.peek();
+        selector = selector(tokens);
+        if (!selector.needsALabel()) {
+            throw tokens.error(
+                    start,
+                    "queries require at least one regexp or equality matcher that does not have an empty-compatible"
+                            + " value. For instance, app=~\".*\" does not meet this requirement, but app=~\".+\" will");
+        }
+    }
+
+    static LogQlPipeline logQuery(LogQlTokenStream tokens) {
+        if (tokens.is("(")) {
+            return tokens.inParentheses(() -> logQuery(tokens));
+        }
+        LogQlPipelineParser parser = new LogQlPipelineParser(tokens);
+        parser.stages();
+        if (tokens.accept("|")) {
+            throw tokens.error(tokens.peek(), "unwrap is allowed only in a function such as sum_over_time");
+        }
+        return parser.pipeline();
+    }
+
+    static LogStreamSelector selector(LogQlTokenStream tokens) {
+        tokens.expect("{");
+        List<LabelMatcher> matchers =
+                tokens.is("}") ? List.of() : tokens.list(() -> LabelMatcher.parse(tokens.identifier(), tokens));
+        if (!tokens.accept("}")) {
+            throw tokens.unexpected("} or ,");
+        }
+        return new LogStreamSelector(matchers);
+    }
+
+    static IpAddressMatcher addresses(LogQlTokenStream tokens) {
+        tokens.expect("ip");
+        return tokens.inParentheses(() -> argument(tokens, IpAddressMatcher::new));
+    }
+
+    LogQlPipeline pipeline() {
+        return new LogQlPipeline(selector, stages);
+    }
+
+    /** Reads stages up to their end, or up to {@code | unwrap}. */
+    void stages() {
+        while (true) {
+            if (tokens.is("|=", "!=", "|~", "!~", "|>", "!>")) {
+                lineFilter(tokens.take().text());
+            } else if (tokens.is("|") && !tokens.word(1).equals("unwrap")) {
+                tokens.take();
+                tokens.countPart();
+                stages.add(stage());
+            } else {
+                return;
+            }
+        }
+    }
+
+    /** Reads a string, and reports what the reader refuses at its place. */
+    private static <T> T argument(LogQlTokenStream tokens, Function<String, T> reader) {
+        String text = tokens.string();
+        return tokens.checked(() -> reader.apply(text));
+    }
+
+    private void lineFilter(String operator) {
+        List<Predicate<String>> tests = new ArrayList<>();
+        List<String> words = List.of();
+        do {
+            tokens.countPart();
+            if (operator.endsWith("=") && tokens.is("ip")) {
+                tests.add(addresses(tokens));
+                continue;
+            }
+            String text = tokens.string();
+            tests.add(tokens.checked(() -> lineTest(operator.charAt(1), text)));
+            words = operator.equals("|=")
+                    ? List.of(text)
+                    : operator.equals("|~") ? BoundedRegexCompiler.words(text) : List.of();
+        } while (tokens.accept("or"));
+        List<String> needs = tests.size() == 1 && words.size() == 1 ? words : List.of();
+        // Grafana's query builder starts with a filter for the empty text, which keeps every line.
+        if (!needs.contains("")) {
+            Predicate<String> any = tests.stream().reduce(Predicate::or).orElseThrow();
+            boolean keeps = operator.startsWith("|");
+            stages.add(new PipelineStage(Kind.FILTERS_TEXT, needs, entry -> any.test(entry.text()) == keeps));
+        }
+    }
+
+    private Predicate<String> lineTest(char kind, String text) {
+        return switch (kind) {
+            case '~' -> tokens.regexes().part(text);
+            case '>' -> LinePattern.parse(text, true)::matches;
+            default -> line -> line.contains(text);
+        };
+    }
+
+    private PipelineStage stage() {
+        if (!tokens.is(
+                "json",
+                "logfmt",
+                "pattern",
+                "regexp",
+                "unpack",
+                "decolorize",
+                "drop",
+                "keep",
+                "line_format",
+                "label_format")) {
+            if (!tokens.is("(") && !tokens.is(LogQlLexer.Kind.IDENTIFIER)) {
+                throw tokens.unexpected("a stage such as json, or a label filter");
+            }
+            return LabelFilterParser.parse(tokens);
+        }
+        String name = tokens.word(0);
+        tokens.take();
+        return switch (name) {
+            case "json" -> PipelineStage.of(Kind.PARSES, List.of(), json());
+            case "logfmt" -> PipelineStage.of(Kind.PARSES, List.of(), logfmt()::extract);
+            case "pattern" ->
+                PipelineStage.of(
+                        Kind.PARSES, List.of(), argument(tokens, text -> LinePattern.parse(text, false))::extract);
+            case "regexp" -> PipelineStage.of(Kind.PARSES, List.of(), argument(tokens, this::regexp));
+            case "unpack" -> PipelineStage.of(Kind.CHANGES_TEXT, List.of(), JsonParserStages::unpack);
+            case "decolorize" ->
+                PipelineStage.of(
+                        Kind.CHANGES_TEXT,
+                        List.of(),
+                        entry -> entry.text(COLOR.matcher(entry.text()).replaceAll("")));
+            case "line_format" -> lineFormat();
+            case "label_format" -> labelFormat();
+            default -> dropOrKeep(name.equals("keep"));
+        };
+    }
+
+    private Consumer<PipelineEntry> json() {
+        Map<String, List<Object>> paths = extractions(JsonParserStages::path);
+        return paths.isEmpty()
+                ? JsonParserStages::flatten
+                : entry -> paths.forEach((name, path) -> JsonParserStages.select(entry, name, path));
+    }
+
+    private LogfmtStage logfmt() {
+        Set<String> flags = new HashSet<>();
+        while (tokens.is("--strict", "--keep-empty")) {
+            flags.add(tokens.take().text());
+        }
+        return new LogfmtStage(
+                flags.contains("--strict"), flags.contains("--keep-empty"), extractions(LogfmtStage::key));
+    }
+
+    /** Reads {@code label="expression", label}, if a label follows. */
+    private <T> Map<String, T> extractions(Function<String, T> reader) {
+        Map<String, T> extractions = new LinkedHashMap<>();
+        if (tokens.is(LogQlLexer.Kind.IDENTIFIER)) {
+            do {
+                tokens.countPart();
+                String name = tokens.identifier();
+                extractions.put(
+                        name, tokens.accept("=") ? argument(tokens, reader) : tokens.checked(() -> reader.apply(name)));
+            } while (tokens.accept(","));
+        }
+        return extractions;
+    }
+
+    private Consumer<PipelineEntry> regexp(String regex) {
+        BoundedRegexCompiler regexes = tokens.regexes();
+        Pattern pattern = regexes.compile(regex);
+        Map<String, Integer> groups = pattern.namedGroups();
+        if (groups.isEmpty()) {
+            throw new IllegalArgumentException("at least one named capture must be supplied, such as (?P<name>\\w+)");
+        }
+        return entry -> {
+            Matcher matcher = regexes.matcher(pattern, entry.text());
+            if (matcher.find()) {
+                groups.forEach((name, group) ->
+                        entry.extract(LabelSets.name(name), Objects.requireNonNullElse(matcher.group(group), "")));
+            }
+        };
+    }
+
+    private PipelineStage lineFormat() {
+        GoTemplate template = template();
+        return PipelineStage.of(
+                Kind.CHANGES_TEXT, List.of(), entry -> template.render(entry).ifPresent(entry::text));
+    }
+
+    private PipelineStage labelFormat() {
+        Map<String, GoTemplate> templates = new LinkedHashMap<>();
+        Map<String, String> renames = new LinkedHashMap<>();
+        do {
+            tokens.countPart();
+            Token target = tokens.peek();
+            String name = tokens.identifier();
+            if (name.equals(LabelSets.ERROR) || templates.containsKey(name) || renames.containsKey(name)) {
+                throw tokens.error(
+                        target,
+                        name.equals(LabelSets.ERROR)
+                                ? "__error__ cannot be formatted"
+                                : "multiple label name '" + name + "' not allowed in a single format operation");
+            }
+            tokens.expect("=");
+            if (tokens.is(LogQlLexer.Kind.IDENTIFIER)) {
+                renames.put(name, tokens.identifier());
+            } else {
+                templates.put(name, template());
+            }
+        } while (tokens.accept(","));
+        return PipelineStage.of(Kind.FORMATS_LABELS, List.of(), entry -> entry.format(templates, renames));
+    }
+
+    private GoTemplate template() {
+        return argument(tokens, text -> GoTemplateParser.parse(text, tokens.regexes()));
+    }
+
+    private PipelineStage dropOrKeep(boolean keeps) {
+        List<LabelMatcher> matchers = tokens.list(() -> {
+            tokens.countPart();
+            String name = tokens.identifier();
+            return tokens.is("=", "!=", "=~", "!~")
+                    ? LabelMatcher.parse(name, tokens)
+                    : new LabelMatcher(name, "", "", _ -> true);
+        });
+        return PipelineStage.of(Kind.ONLY_LABELS, List.of(), entry -> {
+            Set<String> named = new HashSet<>();
+            for (LabelMatcher matcher : matchers) {
+                if (matcher.accepts().test(entry.get(matcher.name()))) {
+                    named.add(matcher.name());
+                }
+            }
+            if (keeps) {
+                named.addAll(List.of(LabelSets.ERROR, LabelSets.ERROR_DETAILS));
+                entry.line().labels().keySet().stream()
+                        .filter(name -> !named.contains(name))
+                        .forEach(entry::remove);
+            } else {
+                named.forEach(entry::remove);
+            }
+        });
+    }
+}

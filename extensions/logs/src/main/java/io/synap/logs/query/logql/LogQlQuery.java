@@ -1,0 +1,143 @@
+package io.synap.logs.query.logql;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A query in Loki's language. A log query gives lines, a metric query gives series. Immutable. Every refusal is a
+ * {@link SynapException} with INVALID_ARGUMENT.
+ */
+public final class LogQlQuery {
+    /** The most series of a result, as in Loki. */
+    public static final int SERIES_MAX = 500;
+
+    /** The heap that the series of one query can take, by an estimate. */
+    static final long MEMORY_BYTES_MAX = 32 << 20;
+
+    /** The same for its lines. */
+    private static final long LINES_BYTES_MAX = 16 << 20;
+
+    private final @Nullable MetricExpression metric;
+    private final List<LogQlPipeline> pipelines;
+
+    private LogQlQuery(@Nullable MetricExpression metric, List<LogQlPipeline> pipelines) {
+        this.metric = metric;
+        this.pipelines = List.copyOf(pipelines);
+    }
+
+    /** @throws SynapException "parse error at line 1, col 5: …" */
+    public static LogQlQuery parse(String text) {
+        LogQlTokenStream tokens = new LogQlTokenStream(text);
+        LogQlQuery query;
+        if (tokens.startsLogQuery()) {
+            query = new LogQlQuery(null, List.of(LogQlPipelineParser.logQuery(tokens)));
+        } else {
+            MetricQueryParser parser = new MetricQueryParser(tokens);
+            query = new LogQlQuery(parser.expression(), parser.pipelines());
+        }
+        tokens.expectEnd();
+        return query;
+    }
+
+    public boolean isMetric() {
+        return metric != null;
+    }
+
+    /** The selectors with their stages, from left to right. A log query has one; {@code vector(1)} has none. */
+    public List<LogQlPipeline> pipelines() {
+        return pipelines;
+    }
+
+    /** The selector and the stages of a log query, for single lines. Refuses a metric query. */
+    public LogQlPipeline pipeline() {
+        if (isMetric()) {
+            throw refusal("a log query is needed here, such as {service_name=\"api\"}, but this is a metric query");
+        }
+        return pipelines.getFirst();
+    }
+
+    /**
+     * Runs a log query.
+     *
+     * @param fromNanos inclusive
+     * @param toNanos exclusive
+     * @param limit the most lines
+     */
+    public LogQueryResult logs(
+            LogLineSource lines, long fromNanos, long toNanos, LogLineSource.Order order, int limit) {
+        return logs(lines, fromNanos, toNanos, order, limit, 0);
+    }
+
+    /** @param intervalNanos the least distance between two lines of the result */
+    public LogQueryResult logs(
+            LogLineSource lines,
+            long fromNanos,
+            long toNanos,
+            LogLineSource.Order order,
+            int limit,
+            long intervalNanos) {
+        LogQlPipeline pipeline = pipeline();
+        if (toNanos < fromNanos) {
+            throw refusal("end timestamp must not be before start time");
+        }
+        if (limit <= 0) {
+            throw refusal("limit must be a positive value");
+        }
+        List<LabeledLogLine> found = new ArrayList<>();
+        Map<Map<String, String>, Map<String, String>> streams = new HashMap<>();
+        long[] bytes = {0};
+        boolean isWhole = lines.read(pipeline.scan(fromNanos, toNanos), order, stored -> {
+            boolean isSkipped = !found.isEmpty()
+                    && Math.abs(stored.nanos() - found.getLast().nanos()) < intervalNanos;
+            LabeledLogLine line = isSkipped ? null : pipeline.apply(stored);
+            if (line != null) {
+                long more = LabelSets.bytes(line.text())
+                        + LabelSets.bytes(line.metadata())
+                        + LabelSets.bytes(line.parsed())
+                        + (streams.putIfAbsent(line.stream(), line.stream()) == null
+                                ? LabelSets.bytes(line.stream())
+                                : 0);
+                lines.reserve(more);
+                bytes[0] += more;
+                found.add(new LabeledLogLine(
+                        line.nanos(),
+                        line.text(),
+                        streams.getOrDefault(line.stream(), line.stream()),
+                        line.metadata(),
+                        line.parsed()));
+            }
+            return found.size() < limit && bytes[0] < LINES_BYTES_MAX;
+        });
+        return new LogQueryResult(found, !isWhole || (found.size() < limit && bytes[0] >= LINES_BYTES_MAX));
+    }
+
+    /** Runs a metric query: over a range with {@link QueryTimeSteps#of}, or for an instant with {@link QueryTimeSteps#at}. */
+    public MetricQueryResult metrics(LogLineSource lines, QueryTimeSteps steps) {
+        if (metric == null) {
+            throw refusal(
+                    "a metric query is needed here, such as count_over_time({service_name=\"api\"}[5m]), but this is a"
+                            + " log query");
+        }
+        MetricQueryContext evaluation = new MetricQueryContext(lines, steps);
+        List<MetricSeries> series = new ArrayList<>(metric.evaluate(evaluation));
+        series.removeIf(MetricSeries::isEmpty);
+        if (series.size() > SERIES_MAX) {
+            throw refusal("maximum number of series (" + SERIES_MAX
+                    + ") reached for a single query; group by fewer labels, or use topk");
+        }
+        if (steps.count() > 1 || !metric.isSorted()) {
+            series.sort(Comparator.comparing(MetricSeries::labels, LabelSets.ORDER));
+        }
+        return new MetricQueryResult(series, steps, metric instanceof MetricExpression.Scalar, evaluation.isPartial());
+    }
+
+    public static SynapException refusal(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+}

@@ -1,0 +1,112 @@
+package io.synap.logs.query.logql;
+
+import java.util.HexFormat;
+import java.util.Map;
+
+/**
+ * The parser {@code logfmt}.
+ *
+ * @param isStrict a malformed pair is an error and ends the parsing; otherwise it is skipped
+ * @param keepsEmpty a key without a value becomes a label
+ * @param wanted the key for each label; none for all keys
+ */
+record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wanted) {
+    private static final String ESCAPES = "\"\\/'bfnrt";
+    private static final String MEANINGS = "\"\\/'\b\f\n\r\t";
+
+    /** The key that an expression names. Loki needs quotes around a key such as "a.b"; here they are optional. */
+    static String key(String expression) {
+        String key = expression.strip();
+        return key.startsWith("\"") && GoStringLiterals.end(key, 0) == key.length() ? GoStringLiterals.read(key) : key;
+    }
+
+    void extract(PipelineEntry entry) {
+        wanted.keySet().forEach(name -> entry.set(entry.freeName(name), ""));
+        String text = entry.text();
+        int next = 0;
+        while (next < text.length()) {
+            int end = text.charAt(next) <= ' ' ? next + 1 : pair(entry, next);
+            if (end < 0 && isStrict) {
+                entry.fail("LogfmtParserErr", "logfmt syntax error in the pair at pos " + (next + 1));
+                return;
+            }
+            next = Math.abs(end);
+        }
+    }
+
+    /** Returns the end of the pair, negated if the pair is malformed. */
+    private int pair(PipelineEntry entry, int start) {
+        String text = entry.text();
+        int keyEnd = wordEnd(text, start);
+        int end = keyEnd;
+        String value = "";
+        if (keyEnd > start && text.startsWith("=\"", keyEnd)) {
+            StringBuilder unquoted = new StringBuilder();
+            end = unquote(text, keyEnd + 2, unquoted);
+            if (end > 0) {
+                add(entry, text.substring(start, keyEnd), unquoted.toString());
+            }
+            return end;
+        }
+        if (keyEnd > start && text.startsWith("=", keyEnd)) {
+            end = wordEnd(text, keyEnd + 1);
+            value = text.substring(keyEnd + 1, end);
+        }
+        if (end < text.length() && text.charAt(end) > ' ') {
+            while (end < text.length() && text.charAt(end) > ' ') {
+                end++;
+            }
+            return -end;
+        }
+        add(entry, text.substring(start, keyEnd), value);
+        return end;
+    }
+
+    private void add(PipelineEntry entry, String key, String value) {
+        String name = LabelSets.name(key);
+        if (wanted.isEmpty() && (keepsEmpty || !value.isEmpty())) {
+            entry.extract(name, value);
+        }
+        wanted.forEach((label, source) -> {
+            if (source.equals(key) || source.equals(name)) {
+                entry.set(entry.freeName(label), value);
+            }
+        });
+    }
+
+    private static int wordEnd(String text, int start) {
+        int end = start;
+        while (end < text.length() && text.charAt(end) > ' ' && text.charAt(end) != '=' && text.charAt(end) != '"') {
+            end++;
+        }
+        return end;
+    }
+
+    /** Returns the index after the closing quote, negated if the value is malformed. */
+    private static int unquote(String text, int start, StringBuilder value) {
+        boolean isValid = true;
+        int next = start;
+        while (next < text.length()) {
+            char each = text.charAt(next++);
+            if (each == '"') {
+                return isValid ? next : -next;
+            }
+            if (each != '\\' || next == text.length()) {
+                value.append(each);
+                continue;
+            }
+            char letter = text.charAt(next++);
+            if (ESCAPES.indexOf(letter) >= 0) {
+                value.append(MEANINGS.charAt(ESCAPES.indexOf(letter)));
+            } else if (letter == 'u'
+                    && next + 4 <= text.length()
+                    && text.substring(next, next + 4).chars().allMatch(HexFormat::isHexDigit)) {
+                value.append((char) HexFormat.fromHexDigits(text, next, next + 4));
+                next += 4;
+            } else {
+                isValid = false;
+            }
+        }
+        return -next;
+    }
+}

@@ -1,0 +1,30 @@
+package io.synap.logs.query.logql;
+
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * A step of a pipeline.
+ *
+ * @param needs substrings that a line must have for FILTERS_TEXT; the labels that it reads for ONLY_LABELS
+ * @param passes changes the entry, and says whether it stays
+ */
+record PipelineStage(Kind kind, List<String> needs, Predicate<PipelineEntry> passes) {
+    /** What a stage does, as far as this decides what must be read. */
+    enum Kind {
+        FILTERS_TEXT,
+        ONLY_LABELS,
+        PARSES,
+        FORMATS_LABELS,
+        CHANGES_TEXT
+    }
+
+    /** A stage that drops no line. */
+    static PipelineStage of(Kind kind, List<String> needs, Consumer<PipelineEntry> change) {
+        return new PipelineStage(kind, needs, entry -> {
+            change.accept(entry);
+            return true;
+        });
+    }
+}

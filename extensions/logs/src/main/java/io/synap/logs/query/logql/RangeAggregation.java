@@ -1,0 +1,186 @@
+package io.synap.logs.query.logql;
+
+import io.synap.protocol.error.SynapException;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+
+/**
+ * A function over the windows of a log, such as {@code rate({…}[5m])}: the place where lines become series.
+ *
+ * @param share the first argument of {@code quantile_over_time}
+ */
+record RangeAggregation(RangeFunction function, double share, LogRange range, LabelGrouping grouping)
+        implements MetricExpression {
+    /** With more counts than this for each stream, the lines are read. */
+    private static final int COUNTS_MAX = 2 * QueryTimeSteps.STEPS_MAX;
+
+    /**
+     * The same as an aggregation around this function, if the lines can go straight to their groups. Labels with many values then
+     * cost no memory.
+     */
+    Optional<MetricExpression> within(SampleAggregate.Fold outer, LabelGrouping groups) {
+        boolean isSame = outer == function.fold
+                && (outer == SampleAggregate.Fold.SUM
+                        || outer == SampleAggregate.Fold.MIN
+                        || outer == SampleAggregate.Fold.MAX);
+        if (!isSame || !grouping.equals(LabelGrouping.ALL_LABELS)) {
+            return Optional.empty();
+        }
+        if (range.unwrap() == null && groups.equals(LabelGrouping.NO_LABELS)) {
+            LogRange bare = new LogRange(
+                    range.pipeline().withoutUnusedParsers(), null, range.rangeNanos(), range.offsetNanos());
+            return Optional.of(new RangeAggregation(function, share, bare, groups));
+        }
+        boolean namesSample = range.unwrap() != null
+                && !groups.isWithout()
+                && groups.names().contains(range.unwrap().label());
+        return namesSample ? Optional.empty() : Optional.of(new RangeAggregation(function, share, range, groups));
+    }
+
+    @Override
+    public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
+        Map<SortedMap<String, String>, RangeWindowSamples> groups = new LinkedHashMap<>();
+        QueryTimeSteps steps = evaluation.steps;
+        LogLineSource.Scan scan = range.pipeline()
+                .scan(
+                        steps.startNanos() - range.offsetNanos() - range.rangeNanos() + 1,
+                        steps.nanos(steps.count() - 1) - range.offsetNanos() + 1);
+        LogLineSource.Counter counter = (nanos, stream, metadata, lines, bytes) -> {
+            PipelineEntry entry =
+                    lines == 0 ? null : range.pipeline().process(new LabeledLogLine(nanos, "", stream, metadata));
+            if (entry != null) {
+                add(evaluation, groups, entry, (double) (function.countsBytes() ? bytes : lines));
+            }
+        };
+        LogLineSource.Counted counted = count(evaluation, scan, counter);
+        boolean isWhole = counted != LogLineSource.Counted.DECLINED
+                ? counted == LogLineSource.Counted.ALL
+                : evaluation.lines.read(
+                        scan,
+                        function.needsOrder() ? LogLineSource.Order.OLDEST_FIRST : LogLineSource.Order.ANY,
+                        line -> {
+                            read(evaluation, groups, line);
+                            return true;
+                        });
+        if (!isWhole) {
+            evaluation.markPartial();
+        }
+        List<MetricSeries> series = groups.entrySet().stream()
+                .map(group -> result(evaluation.series(group.getKey()), group.getValue()))
+                .toList();
+        return function == RangeFunction.ABSENT_OVER_TIME ? absence(evaluation, series, isWhole) : series;
+    }
+
+    private LogLineSource.Counted count(
+            MetricQueryContext evaluation, LogLineSource.Scan scan, LogLineSource.Counter counter) {
+        Optional<Set<String>> read = range.pipeline().labelsRead();
+        QueryTimeSteps steps = evaluation.steps;
+        // Every edge of a window is an edge of these steps.
+        long stepNanos = steps.count() == 1
+                ? range.rangeNanos()
+                : BigInteger.valueOf(steps.stepNanos())
+                        .gcd(BigInteger.valueOf(range.rangeNanos()))
+                        .longValue();
+        if (read.isEmpty()
+                || range.unwrap() != null
+                || grouping.isWithout()
+                || (scan.toNanos() - scan.fromNanos()) / stepNanos > COUNTS_MAX) {
+            return LogLineSource.Counted.DECLINED;
+        }
+        Set<String> labels = new HashSet<>(read.get());
+        labels.addAll(grouping.names());
+        for (String name : List.copyOf(labels)) {
+            if (name.endsWith("_extracted")) {
+                labels.add(name.substring(0, name.lastIndexOf('_')));
+            }
+        }
+        labels.removeAll(List.of(LabelSets.ERROR, LabelSets.ERROR_DETAILS));
+        return evaluation.lines.count(scan, stepNanos, labels, function.countsBytes(), counter);
+    }
+
+    private void read(
+            MetricQueryContext evaluation,
+            Map<SortedMap<String, String>, RangeWindowSamples> groups,
+            LabeledLogLine line) {
+        PipelineEntry entry = range.pipeline().process(line);
+        LogRange.Unwrap unwrap = range.unwrap();
+        if (entry != null && unwrap == null) {
+            add(
+                    evaluation,
+                    groups,
+                    entry,
+                    function.countsBytes() ? entry.text().getBytes(StandardCharsets.UTF_8).length : 1);
+        } else if (entry != null && unwrap != null) {
+            unwrap.sample(entry).ifPresent(value -> {
+                if (grouping.isWithout()) {
+                    entry.remove(unwrap.label());
+                }
+                add(evaluation, groups, entry, value);
+            });
+        }
+    }
+
+    private void add(
+            MetricQueryContext evaluation,
+            Map<SortedMap<String, String>, RangeWindowSamples> groups,
+            PipelineEntry entry,
+            double value) {
+        QueryTimeSteps steps = evaluation.steps;
+        long sinceStart = entry.nanos() + range.offsetNanos() - steps.startNanos();
+        long first = Math.max(0, Math.ceilDiv(sinceStart, steps.stepNanos()));
+        long last = Math.min(steps.count() - 1, Math.floorDiv(sinceStart + range.rangeNanos() - 1, steps.stepNanos()));
+        if (first > last) {
+            return;
+        }
+        if (entry.hasFailed()) {
+            throw failure(entry);
+        }
+        RangeWindowSamples windows = groups.computeIfAbsent(grouping.of(entry), _ -> {
+            evaluation.reserve(192 + LabelSets.bytes(grouping.of(entry)));
+            return new RangeWindowSamples(evaluation, function.fold);
+        });
+        if (function.needsSamples()) {
+            windows.append((int) first, (int) last, value);
+        } else {
+            windows.add((int) first, (int) last, value);
+        }
+    }
+
+    private MetricSeries result(MetricSeries series, RangeWindowSamples windows) {
+        double divisor = function.isPerSecond() ? range.rangeNanos() / 1e9 : 1;
+        if (function == RangeFunction.QUANTILE_OVER_TIME) {
+            windows.apply(series, values -> RangeFunction.quantile(share, values));
+        } else if (function == RangeFunction.RATE_COUNTER) {
+            windows.apply(series, values -> RangeFunction.increase(values) / divisor);
+        } else {
+            windows.fold(series, divisor);
+        }
+        return series;
+    }
+
+    /** A reading that has not come to its end proves no absence. */
+    private List<MetricSeries> absence(MetricQueryContext evaluation, List<MetricSeries> present, boolean isWhole) {
+        MetricSeries absent = evaluation.series(range.pipeline().selector().equalities());
+        evaluation.forEachStep(step -> {
+            if (isWhole && present.stream().noneMatch(series -> series.has(step))) {
+                absent.set(step, 1);
+            }
+        });
+        return List.of(absent);
+    }
+
+    private static SynapException failure(PipelineEntry entry) {
+        String error = entry.get(LabelSets.ERROR);
+        String labels = LabelSets.text(entry.line().labels());
+        return LogQlQuery.refusal(
+                "pipeline error: '" + error + "' for series: '" + labels.substring(0, Math.min(labels.length(), 1000))
+                        + "'. To skip such lines, add | __error__=\"\" after the stage that fails, or after unwrap");
+    }
+}

@@ -1,0 +1,138 @@
+package io.synap.logs.query.logql;
+
+import io.synap.logs.query.logql.SampleAggregate.Fold;
+import java.util.Arrays;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/**
+ * The samples of one series. Samples that lie in the same windows share a cell with their {@link SampleAggregate}, so the memory depends on
+ * the steps and not on the lines. The cells are in the order of time.
+ */
+final class RangeWindowSamples {
+    private static final int CELL_BYTES = 28;
+
+    private final MetricQueryContext evaluation;
+    private final Fold fold;
+    private final SampleAggregate summary;
+
+    /** The first step of a cell in the upper half, and its last step in the lower. Both rise with time. */
+    private int[] spans = new int[0];
+
+    /** Three numbers for each cell. */
+    private double[] cells = new double[0];
+
+    private int size;
+
+    RangeWindowSamples(MetricQueryContext evaluation, Fold fold) {
+        this.evaluation = evaluation;
+        this.fold = fold;
+        summary = new SampleAggregate(fold);
+    }
+
+    /** Adds a sample to the windows of these steps. */
+    void add(int firstStep, int lastStep, double value) {
+        int span = firstStep << 16 | lastStep;
+        int cell = size > 0 && spans[size - 1] == span ? size - 1 : Arrays.binarySearch(spans, 0, size, span);
+        if (cell < 0) {
+            insert(-cell - 1, span, value);
+        } else {
+            summary.set(0, 0, 0);
+            addTo(summary, cell);
+            summary.add(1, value, 0);
+            store(cell, summary);
+        }
+    }
+
+    /** Keeps a sample in a cell of its own. Samples must come in the order of time. */
+    void append(int firstStep, int lastStep, double value) {
+        insert(size, firstStep << 16 | lastStep, value);
+    }
+
+    /**
+     * Sets the result of the fold for every window. It takes constant time for each cell and step: a cell before {@code middle}
+     * is overwritten with the summary of the cells from it up to there, and {@code back} is that of the cells after these.
+     */
+    void fold(MetricSeries series, double divisor) {
+        SampleAggregate back = new SampleAggregate(fold);
+        int first = 0;
+        int middle = 0;
+        int end = 0;
+        for (int step = 0; step < evaluation.steps.count(); step++) {
+            for (; end < size && spans[end] >> 16 <= step; end++) {
+                addTo(back, end);
+            }
+            first = firstOf(step, first);
+            if (first == end) {
+                continue;
+            }
+            if (first >= middle) {
+                for (int cell = end - 2; cell >= first; cell--) {
+                    summary.set(0, 0, 0);
+                    addTo(summary, cell);
+                    addTo(summary, cell + 1);
+                    store(cell, summary);
+                }
+                middle = end;
+                back.set(0, 0, 0);
+            }
+            summary.set(0, 0, 0);
+            addTo(summary, first);
+            summary.add(back.count, back.value, back.squares);
+            series.set(step, summary.result() / divisor);
+        }
+    }
+
+    /** Sets the result of a function of the appended samples for every window. */
+    void apply(MetricSeries series, ToDoubleFunction<double[]> function) {
+        int first = 0;
+        int end = 0;
+        for (int step = 0; step < evaluation.steps.count(); step++) {
+            while (end < size && spans[end] >> 16 <= step) {
+                end++;
+            }
+            first = firstOf(step, first);
+            if (first < end) {
+                evaluation.visit(end - first);
+                series.set(
+                        step,
+                        function.applyAsDouble(IntStream.range(first, end)
+                                .mapToDouble(cell -> cells[3 * cell + 1])
+                                .toArray()));
+            }
+        }
+    }
+
+    private int firstOf(int step, int from) {
+        int cell = from;
+        while (cell < size && (spans[cell] & 0xffff) < step) {
+            cell++;
+        }
+        return cell;
+    }
+
+    private void insert(int cell, int span, double value) {
+        if (size == spans.length) {
+            int more = size / 4 + 1;
+            evaluation.reserve((long) more * CELL_BYTES);
+            spans = Arrays.copyOf(spans, size + more);
+            cells = Arrays.copyOf(cells, 3 * spans.length);
+        }
+        System.arraycopy(spans, cell, spans, cell + 1, size - cell);
+        System.arraycopy(cells, 3 * cell, cells, 3 * cell + 3, 3 * (size - cell));
+        size++;
+        spans[cell] = span;
+        summary.set(1, value, 0);
+        store(cell, summary);
+    }
+
+    private void addTo(SampleAggregate target, int cell) {
+        target.add(cells[3 * cell], cells[3 * cell + 1], cells[3 * cell + 2]);
+    }
+
+    private void store(int cell, SampleAggregate source) {
+        cells[3 * cell] = source.count;
+        cells[3 * cell + 1] = source.value;
+        cells[3 * cell + 2] = source.squares;
+    }
+}

@@ -1,0 +1,71 @@
+package io.synap.logs.query.logql;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** An aggregation over series at each step, such as {@code sum by (level) (…)}. */
+record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, MetricExpression inner)
+        implements MetricExpression {
+    @Override
+    public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
+        List<MetricSeries> results = new ArrayList<>();
+        SampleAggregate summary = new SampleAggregate(fold);
+        grouping.split(inner.evaluate(evaluation)).forEach((labels, members) -> {
+            MetricSeries result = evaluation.series(labels);
+            evaluation.forEachStep(step -> {
+                summary.set(0, 0, 0);
+                for (MetricSeries member : members) {
+                    summary.add(member.has(step) ? 1 : 0, member.value(step), 0);
+                }
+                if (summary.count > 0) {
+                    result.set(step, summary.result());
+                }
+            });
+            results.add(result);
+        });
+        return results;
+    }
+
+    /** NaN is last in both directions. The labels decide between equal values. */
+    private static Comparator<MetricSeries> byValue(int step, boolean isDescending) {
+        return Comparator.<MetricSeries>comparingDouble(
+                        series -> isDescending ? -series.value(step) : series.value(step))
+                .thenComparing(MetricSeries::labels, LabelSets.ORDER);
+    }
+
+    /** {@code topk} and {@code bottomk}: they choose at each step, and keep all labels. */
+    record Top(int count, boolean isDescending, LabelGrouping grouping, MetricExpression inner)
+            implements MetricExpression {
+        @Override
+        public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
+            List<MetricSeries> all = inner.evaluate(evaluation);
+            for (List<MetricSeries> members : grouping.split(all).values()) {
+                evaluation.forEachStep(step -> {
+                    evaluation.visit(members.size());
+                    members.stream()
+                            .filter(member -> member.has(step))
+                            .sorted(byValue(step, isDescending))
+                            .skip(count)
+                            .forEach(member -> member.remove(step));
+                });
+            }
+            return all;
+        }
+    }
+
+    /** {@code sort} and {@code sort_desc}, which affect only an instant query. */
+    record Sort(boolean isDescending, MetricExpression inner) implements MetricExpression {
+        @Override
+        public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
+            return inner.evaluate(evaluation).stream()
+                    .sorted(byValue(0, isDescending))
+                    .toList();
+        }
+
+        @Override
+        public boolean isSorted() {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package io.synap.logs.query.loki;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.query.logql.LabeledLogLine;
+import io.synap.logs.query.logql.LogLineSource;
+import io.synap.logs.query.logql.LogQlQuery;
+import io.synap.logs.query.logql.LogQueryResult;
+import io.synap.logs.query.logql.MetricQueryResult;
+import io.synap.logs.query.logql.MetricSeries;
+import io.synap.logs.query.logql.QueryTimeSteps;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+
+/** Executes LogQL queries. Stateless. */
+final class LokiQueryExecutor {
+    private LokiQueryExecutor() {}
+
+    static void instant(LokiRequest call) throws IOException {
+        LogQlQuery query = LogQlQuery.parse(call.parameters().required("query"));
+        if (!query.isMetric()) {
+            throw ExtensionRequest.invalid("a log query needs a range; send it to query_range");
+        }
+        MetricQueryResult result =
+                query.metrics(call.lines(), QueryTimeSteps.at(call.parameters().time()));
+        if (result.isScalar()) {
+            LokiResultWriter.sample(
+                    LokiResultWriter.begin(call, "scalar"),
+                    result.steps().nanos(0),
+                    result.series().getFirst().value(0));
+            LokiResultWriter.end(call, 1);
+        } else {
+            write(call, result, false);
+        }
+    }
+
+    static void range(LokiRequest call) throws IOException {
+        LokiParameters parameters = call.parameters();
+        LogQlQuery query = LogQlQuery.parse(parameters.required("query"));
+        if (query.isMetric()) {
+            // As in Loki, the points are multiples of the step, so that a graph keeps its shape when it is refreshed.
+            long step = parameters.step();
+            long first = parameters.start() / step;
+            long last = Math.ceilDiv(parameters.end(), step);
+            // That can add two points to a range that has as many as are allowed.
+            QueryTimeSteps steps =
+                    QueryTimeSteps.of(Math.max(first, last - QueryTimeSteps.STEPS_MAX) * step, last * step, step);
+            write(call, query.metrics(call.lines(), steps), true);
+            return;
+        }
+        LogQueryResult result = query.logs(
+                call.lines(),
+                parameters.start(),
+                parameters.end(),
+                parameters.isForward() ? LogLineSource.Order.OLDEST_FIRST : LogLineSource.Order.NEWEST_FIRST,
+                parameters.limit(),
+                parameters.duration("interval", 0));
+        if (result.isPartial()) {
+            call.lines().markPartial();
+        }
+        JsonGenerator out = LokiResultWriter.begin(call, "streams");
+        for (Map.Entry<SortedMap<String, String>, List<LabeledLogLine>> each :
+                result.streams(parameters.categorizes()).entrySet()) {
+            out.writeObject(LokiResultWriter.Stream.of(each.getKey(), each.getValue(), parameters.categorizes()));
+        }
+        LokiResultWriter.end(call, result.lines().size());
+    }
+
+    private static void write(LokiRequest call, MetricQueryResult result, boolean isRange) throws IOException {
+        if (result.isPartial()) {
+            call.lines().markPartial();
+        }
+        JsonGenerator out = LokiResultWriter.begin(call, isRange ? "matrix" : "vector");
+        for (MetricSeries series : result.series()) {
+            LokiResultWriter.beginSeries(out, series.labels(), isRange);
+            for (int step = 0; step < result.steps().count(); step++) {
+                if (series.has(step)) {
+                    LokiResultWriter.point(out, result.steps().nanos(step), series.value(step));
+                }
+            }
+            LokiResultWriter.endSeries(out, isRange);
+        }
+        LokiResultWriter.end(call, result.series().size());
+    }
+}

@@ -1,0 +1,86 @@
+package io.synap.logs.query.loki;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.synap.logs.query.logql.LabeledLogLine;
+import io.synap.logs.query.logql.MetricQueryResult;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Writes Loki's results. Grafana reads their members in order, and needs the type and the flags first. Stateless. */
+final class LokiResultWriter {
+    private LokiResultWriter() {}
+
+    /** Starts a result up to its array. */
+    static JsonGenerator begin(LokiRequest call, String type) throws IOException {
+        JsonGenerator out = call.data();
+        out.writeStartObject();
+        out.writeStringField("resultType", type);
+        if (type.equals("streams") && call.parameters().categorizes()) {
+            out.writeObjectField("encodingFlags", List.of(LokiApi.CATEGORIZE));
+        }
+        out.writeArrayFieldStart("result");
+        return out;
+    }
+
+    /** @param returned the number of lines or series */
+    static void end(LokiRequest call, long returned) throws IOException {
+        call.out().writeEndArray();
+        call.out()
+                .writeObjectField(
+                        "stats", Map.of("summary", new TreeMap<>(call.lines().summary(returned))));
+        call.out().writeEndObject();
+    }
+
+    /** A stream with its entries. */
+    record Stream(Map<String, String> stream, List<List<Object>> values) {
+        static Stream of(Map<String, String> labels, List<LabeledLogLine> lines, boolean categorizes) {
+            return new Stream(
+                    labels, lines.stream().map(line -> entry(line, categorizes)).toList());
+        }
+
+        private static List<Object> entry(LabeledLogLine line, boolean categorizes) {
+            String time = Long.toString(line.nanos());
+            if (!categorizes) {
+                return List.of(time, line.text());
+            }
+            Map<String, Map<String, String>> labels =
+                    new TreeMap<>(Map.of("structuredMetadata", line.metadata(), "parsed", line.parsed()));
+            labels.values().removeIf(Map::isEmpty);
+            return List.of(time, line.text(), labels);
+        }
+    }
+
+    /** Starts a series; its points and {@link #endSeries} follow. */
+    static void beginSeries(JsonGenerator out, Map<String, String> labels, boolean isRange) throws IOException {
+        out.writeStartObject();
+        out.writeObjectField("metric", labels);
+        out.writeFieldName(isRange ? "values" : "value");
+        if (isRange) {
+            out.writeStartArray();
+        }
+    }
+
+    static void endSeries(JsonGenerator out, boolean isRange) throws IOException {
+        if (isRange) {
+            out.writeEndArray();
+        }
+        out.writeEndObject();
+    }
+
+    static void point(JsonGenerator out, long nanos, double value) throws IOException {
+        out.writeStartArray();
+        sample(out, nanos, value);
+        out.writeEndArray();
+    }
+
+    /** Seconds with at most three decimals, and the value as a text. */
+    static void sample(JsonGenerator out, long nanos, double value) throws IOException {
+        out.writeNumber(BigDecimal.valueOf(nanos / LokiParameters.MILLISECOND, 3)
+                .stripTrailingZeros()
+                .toPlainString());
+        out.writeString(MetricQueryResult.text(value));
+    }
+}

@@ -1,0 +1,86 @@
+package io.synap.logs.query.records;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import java.util.List;
+import java.util.Map;
+
+/** Lists the records of one project, or of all that the caller may read. Thread-safe. */
+public final class LogRecordCommands {
+    private static final LogCommand LIST = LogRecordQuery.declare(LogCommand.of(
+                    "logs.list_records", ProjectPermission.READ, "Lists the records of a project, the newest first.")
+            .at("GET", LogCommand.PROJECT + "/logs")
+            .at("GET", LogCommand.PROJECT + "/streaming/logs")
+            .takes("project:string count?:boolean"));
+    private static final LogCommand LIST_ALL = LogRecordQuery.declare(LogCommand.of(
+                    "logs.list_all_records",
+                    ProjectPermission.READ,
+                    "Lists the records of all projects that the caller may read.")
+            .at("GET", "/api/v1/logs")
+            .takes("count?:boolean"));
+
+    public static final List<LogCommand> COMMANDS = List.of(LIST, LIST_ALL);
+
+    private final LogProjectStore store;
+
+    public LogRecordCommands(LogProjectStore store) {
+        this.store = store;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(LIST, this::list, LIST_ALL, this::listAll);
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        return scan(request)
+                .answer(List.of(store.catalogue().project(request.project()).id()));
+    }
+
+    private ExtensionReply listAll(ExtensionRequest request) {
+        return scan(request)
+                .answer(store.catalogue()
+                        .presentProjects()
+                        .filter(LogRecordQuery.projects(request.arguments()))
+                        .filter(id -> request.caller().may(ProjectPermission.READ, id))
+                        .toList());
+    }
+
+    private LogRecordPager scan(ExtensionRequest request) {
+        // A wrong filter is an error also if there is no record.
+        var _ = LogRecordQuery.filter(request.arguments());
+        return new LogRecordPager(store, request, ProjectRooms.RECORDS, project -> {
+            LogRecordQuery query = new LogRecordQuery(store, project, request.arguments());
+            return event -> query.candidates(event).stream()
+                    .map(found -> new Row(query, found))
+                    .toList();
+        });
+    }
+
+    private record Row(LogRecordQuery query, LogRecordQuery.Found found) implements LogRecordPager.Row {
+        @Override
+        public int index() {
+            return found.index();
+        }
+
+        @Override
+        public boolean matches() {
+            return query.matches(found);
+        }
+
+        @Override
+        public ObjectNode json() {
+            return LogRecordQuery.json(found);
+        }
+
+        @Override
+        public long chars() {
+            return LogRecordQuery.chars(found.entry());
+        }
+    }
+}

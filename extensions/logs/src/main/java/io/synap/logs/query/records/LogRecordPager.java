@@ -1,0 +1,242 @@
+package io.synap.logs.query.records;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.EventPage;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.protocol.error.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds one page of records, in ingestion order. It merges the rooms of several projects, and keeps only the position
+ * in each. Confined to one thread, which may wait.
+ */
+public final class LogRecordPager {
+    /** A record of an event. */
+    public interface Row {
+        /** Its position in the event. */
+        int index();
+
+        /** Whether it passes the filters. */
+        boolean matches();
+
+        ObjectNode json();
+
+        /** About the length of its texts. */
+        long chars();
+    }
+
+    /** Gives those records of an event of one project that can pass the filters, in their order. */
+    public interface Reader {
+        List<? extends Row> candidates(RoomEvent<byte[]> event);
+    }
+
+    /** After each record of an event. */
+    private static final int END_INDEX = 1_000_000;
+
+    /** After this time the page ends, and its cursor continues the search. */
+    private static final Duration TIME_MAX = Duration.ofSeconds(2);
+    /** Without {@code count}, it examines this many records behind a full page to find the total. */
+    private static final int COUNTED_MAX = 2000;
+    /** A page of long records ends early. */
+    private static final long PAGE_CHARS_MAX = 2 << 20;
+
+    private static final int READ_EVENTS = 16;
+    private static final Pattern CURSOR =
+            Pattern.compile("(asc|desc)\\.(\\d{1,18})\\.(\\d{1,18})\\.(\\d{1,9})\\.([A-Za-z0-9._-]{1,64})");
+
+    /** The place of a record: the stream id of its event, its project, and its index in the event. */
+    private record Place(long millis, long sequence, String project, int index) {
+        static final Comparator<Place> ASCENDING = Comparator.comparingLong(Place::millis)
+                .thenComparingLong(Place::sequence)
+                .thenComparing(Place::project)
+                .thenComparingInt(Place::index);
+
+        static Place of(String project, RoomEvent<byte[]> event) {
+            String id = event.streamId();
+            int dash = id.indexOf('-');
+            return new Place(Long.parseLong(id.substring(0, dash)), Long.parseLong(id.substring(dash + 1)), project, 0);
+        }
+
+        Place at(int other) {
+            return new Place(millis, sequence, project, other);
+        }
+
+        From from() {
+            return From.streamId(millis + "-" + sequence);
+        }
+    }
+
+    private final LogProjectStore store;
+    private final ExtensionRequest request;
+    private final String roomPrefix;
+    private final Function<String, Reader> readerOf;
+    private final boolean descending;
+    private final boolean counts;
+    private final int limit;
+    private final int offset;
+    private final Comparator<Place> order;
+    private final @Nullable Place after;
+    /** The next event of each project. */
+    private final Queue<Place> heads;
+
+    private final Map<String, Reader> readers = new HashMap<>();
+    private final List<ObjectNode> page = new ArrayList<>();
+    private long pageChars;
+    private long matches;
+    private long examinedBehind;
+    /** The last record that the next page does not examine again. */
+    private @Nullable Place reached;
+
+    /** @param roomPrefix the name of a room without the id of its project */
+    public LogRecordPager(
+            LogProjectStore store, ExtensionRequest request, String roomPrefix, Function<String, Reader> readerOf) {
+        this.roomPrefix = roomPrefix;
+        this.readerOf = readerOf;
+        this.store = store;
+        this.request = request;
+        if (!request.text("order_by", "received_ms").equals("received_ms")) {
+            throw ExtensionRequest.invalid("records can only be ordered by received_ms");
+        }
+        descending = ListQuerySchema.isDescending(request, true);
+        counts = request.flag("count");
+        limit = ListQuerySchema.limit(request);
+        offset = ListQuerySchema.offset(request);
+        order = descending ? Place.ASCENDING.reversed() : Place.ASCENDING;
+        heads = new PriorityQueue<>(order);
+        after = request.has("cursor") ? place(request.text("cursor"), descending) : null;
+        reached = after;
+    }
+
+    private static Place place(String cursor, boolean descending) {
+        Matcher parts = CURSOR.matcher(cursor);
+        if (!parts.matches() || parts.group(1).equals("desc") != descending) {
+            throw ListQuerySchema.invalidCursor();
+        }
+        return new Place(
+                Long.parseLong(parts.group(2)),
+                Long.parseLong(parts.group(3)),
+                parts.group(5),
+                Integer.parseInt(parts.group(4)));
+    }
+
+    private String cursor(Place place) {
+        return (descending ? "desc." : "asc.") + place.millis() + "." + place.sequence() + "." + place.index() + "."
+                + place.project();
+    }
+
+    public ExtensionReply answer(List<String> projects) {
+        From start = after != null ? after.from() : descending ? From.last() : From.first();
+        for (String project : projects) {
+            read(project, start, 1).events().forEach(event -> heads.add(Place.of(project, event)));
+        }
+        long deadline = System.nanoTime() + TIME_MAX.toNanos();
+        BooleanSupplier isLate = () -> System.nanoTime() - deadline > 0 && !Objects.equals(reached, after);
+        BooleanSupplier goesOn = () -> !isLate.getAsBoolean() && !hasEnough();
+        while (!heads.isEmpty() && goesOn.getAsBoolean()) {
+            advance(heads.remove(), goesOn);
+        }
+        boolean isComplete = heads.isEmpty();
+        if (!isComplete && matches < offset) {
+            throw ExtensionRequest.invalid("the search did not reach the offset in time; page with the cursor");
+        }
+        boolean hasMore = !isComplete || matches > offset + page.size();
+        ExtensionReply.Value reply = ListQuerySchema.page(
+                request,
+                page,
+                isComplete && after == null ? matches : null,
+                hasMore && reached != null ? cursor(reached) : null);
+        reply.json().withObjectProperty("metadata").put("timed_out", !isComplete && !isFull());
+        return reply;
+    }
+
+    private boolean isFull() {
+        return page.size() == limit || pageChars > PAGE_CHARS_MAX;
+    }
+
+    private boolean hasEnough() {
+        return examinedBehind > COUNTED_MAX && (!counts || after != null);
+    }
+
+    /** Examines the events of one project until another project has an earlier one. */
+    private void advance(Place head, BooleanSupplier goesOn) {
+        Reader reader = readers.computeIfAbsent(head.project(), readerOf);
+        EventPage<byte[]> read = read(head.project(), head.from(), READ_EVENTS);
+        List<RoomEvent<byte[]>> events = read.events();
+        for (int i = 0; i < events.size(); i++) {
+            Place place = Place.of(head.project(), events.get(i));
+            boolean isOthersTurn = !heads.isEmpty() && order.compare(heads.element(), place) < 0;
+            // The last event of a read tells where the next read starts.
+            boolean isNextHead = i > 0 && i == events.size() - 1 && read.more();
+            if (isNextHead || isOthersTurn || !examine(reader, events.get(i), place, goesOn)) {
+                heads.add(place);
+                return;
+            }
+        }
+    }
+
+    /** Returns false if it has stopped before the end of the event. */
+    private boolean examine(Reader reader, RoomEvent<byte[]> event, Place place, BooleanSupplier goesOn) {
+        List<? extends Row> records = reader.candidates(event);
+        if (records.isEmpty()) {
+            pass(place.at(descending ? 0 : END_INDEX));
+        }
+        for (Row record : descending ? records.reversed() : records) {
+            if (!goesOn.getAsBoolean()) {
+                return false;
+            }
+            if (pass(place.at(record.index())) && record.matches() && ++matches > offset && !isFull()) {
+                page.add(record.json());
+                pageChars += record.chars();
+            }
+        }
+        return true;
+    }
+
+    /** Returns false if an earlier page has examined it. */
+    private boolean pass(Place place) {
+        if (after != null && order.compare(place, after) <= 0) {
+            return false;
+        }
+        if (isFull()) {
+            examinedBehind++;
+        } else {
+            reached = place;
+        }
+        return true;
+    }
+
+    /** No events if the project has been removed meanwhile. */
+    private EventPage<byte[]> read(String project, From from, int events) {
+        ProjectRooms rooms = new ProjectRooms(store.client(), project);
+        try {
+            return rooms.rooms().read(roomPrefix + project, new ReadOptions(from, events, Duration.ZERO, descending));
+        } catch (SynapClientException failed) {
+            if (!failed.is(ErrorCode.ROOM_NOT_FOUND)) {
+                throw failed;
+            }
+            return new EventPage<>(List.of(), OptionalLong.empty(), false);
+        }
+    }
+}

@@ -1,0 +1,291 @@
+package io.synap.logs.query.records;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.RawLineBatch;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.client.room.RoomEvent;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The filters of a request for the records of one project, and the JSON of a record. It knows the deleted files and the
+ * merged patterns of the moment when it was made. Confined to one thread at a time, which may wait.
+ */
+public final class LogRecordQuery {
+    /**
+     * A record with its place.
+     *
+     * @param batch the stream id of its event
+     * @param index its position in that event
+     */
+    public record Found(
+            String project,
+            String batch,
+            int index,
+            long receivedMillis,
+            String source,
+            String patternId,
+            LogRecord stored) {
+        public String id() {
+            return batch + "-" + index;
+        }
+
+        public ParsedLogEntry entry() {
+            return stored.entry();
+        }
+
+        /** The time of receipt, if the entry has no time. */
+        public long timeMillis() {
+            return entry().timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry().timeNanos(), 1_000_000);
+        }
+
+        /** An entry without a time has that of its receipt, and its index as nanoseconds, which keeps the order. */
+        public long timeNanos() {
+            return entry().timeNanos() == 0 ? receivedMillis * 1_000_000 + index : entry().timeNanos();
+        }
+
+        /** The labels of its stream, as Loki has them: few, and always {@code service_name}. Unmodifiable. */
+        public SortedMap<String, String> labels() {
+            return stored.sent().labelsOf(entry(), source);
+        }
+
+        /** Its structured metadata, as Loki has it, with {@code detected_level}. */
+        public SortedMap<String, String> metadata() {
+            return stored.sent().metadataOf(entry(), labels());
+        }
+
+        public Found withPattern(String id) {
+            return id.equals(patternId) ? this : new Found(project, batch, index, receivedMillis, source, id, stored);
+        }
+
+        private String attribute(String name) {
+            return name.equals(LogRecord.TEMPLATE)
+                    ? stored.template()
+                    : entry().fields().getOrDefault(name, "");
+        }
+    }
+
+    /** The fields of records. */
+    public static final ListQuerySchema<Found> FIELDS = ListQuerySchema.of("id", Found::id)
+            .text("project", Found::project)
+            .time("time_ms", Found::timeMillis)
+            .time("received_ms", Found::receivedMillis)
+            .text("source", Found::source)
+            .ranked(
+                    "level",
+                    Stream.of(LogEntryLevel.values()).map(LogEntryLevel::text).toList(),
+                    row -> row.entry().level().text())
+            .text("logger", row -> row.entry().logger())
+            .text("thread", row -> row.entry().thread())
+            .text("trace_id", row -> row.entry().traceId())
+            .text("span_id", row -> row.entry().spanId())
+            .text("pattern_id", Found::patternId)
+            .text("format", row -> row.entry().format())
+            .text("message", row -> row.entry().message())
+            .text("body", row -> row.entry().body())
+            .integer("lines", row -> (long) row.entry().lines())
+            .attributes(Found::attribute)
+            .searching("body");
+
+    /** The filters that are the same for all records of an event, so that it need not be decompressed. */
+    private static final Pattern OF_EVENT = Pattern.compile("(project|source|received_ms)(__[a-z]+)?");
+
+    private static final Pattern OF_PROJECT = Pattern.compile("project(__[a-z]+)?");
+    private static final Pattern OF_PATTERN = Pattern.compile("pattern_id(__eq|__ne|__in)?");
+    /** All patterns are read for each. */
+    private static final int PATTERN_IDS_MAX = 16;
+
+    private static final LogRecord BLANK = new LogRecord(ParsedLogEntry.unparsed(""), "", "");
+
+    private final String project;
+    private final Predicate<Found> ofEvent;
+    private final Predicate<Found> ofRecord;
+    private final long fromMillis;
+    private final long toMillis;
+    private final Set<String> hidden;
+    /** The id in a filter, for each id that the records of that pattern can have. */
+    private final Map<String, String> asked;
+
+    /**
+     * @param arguments of a command that is {@link #declare}d; those that are no filters are ignored
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    public LogRecordQuery(LogProjectStore store, String project, ObjectNode arguments) {
+        this.project = project;
+        ofRecord = filter(arguments);
+        fromMillis = bound(arguments, "from", Long.MIN_VALUE);
+        toMillis = bound(arguments, "to", Long.MAX_VALUE);
+        ofEvent = FIELDS.filter(only(OF_EVENT, arguments));
+        asked = askedPatterns(new ProjectRooms(store.client(), project), arguments);
+        hidden = UploadedFileMetadata.deletedIds(store.catalogue(), project);
+    }
+
+    private static long bound(ObjectNode arguments, String name, long otherwise) {
+        return arguments.hasNonNull(name)
+                ? ListQuerySchema.millis(name, arguments.get(name).asText())
+                : otherwise;
+    }
+
+    private static ObjectNode only(Pattern names, ObjectNode arguments) {
+        ObjectNode some = SnakeCaseJson.MAPPER.createObjectNode();
+        arguments
+                .propertyStream()
+                .filter(each -> names.matcher(each.getKey()).matches())
+                .forEach(each -> some.set(each.getKey(), each.getValue()));
+        return some;
+    }
+
+    private static Map<String, String> askedPatterns(ProjectRooms rooms, ObjectNode arguments) {
+        List<String> ids = only(OF_PATTERN, arguments)
+                .valueStream()
+                .flatMap(value -> value.isArray() ? value.valueStream() : Stream.of(value))
+                .flatMap(value -> Stream.of(value.asText().split(",", -1)))
+                .filter(id -> !id.isEmpty())
+                .toList();
+        if (ids.size() > PATTERN_IDS_MAX) {
+            throw ExtensionRequest.invalid("filters name at most " + PATTERN_IDS_MAX + " patterns");
+        }
+        Map<String, String> asked = new HashMap<>();
+        ids.forEach(id -> new StoredPatternReader(rooms).ids(id).forEach(part -> asked.put(part, id)));
+        return asked;
+    }
+
+    /** The projects whose records can pass the filters. */
+    public static Predicate<String> projects(ObjectNode arguments) {
+        Predicate<Found> filter = FIELDS.filter(only(OF_PROJECT, arguments));
+        return project -> filter.test(new Found(project, "", 0, 0, "", "", BLANK));
+    }
+
+    /** Makes it a command that takes the filters on records, {@code from}, {@code to} and the arguments of lists. */
+    public static LogCommand declare(LogCommand command) {
+        return FilteredRecordScan.declare(command).listing();
+    }
+
+    /** Checks the filters without waiting. */
+    public static Predicate<Found> filter(ObjectNode arguments) {
+        ObjectNode times = SnakeCaseJson.MAPPER.createObjectNode();
+        if (arguments.has("from")) {
+            times.set("time_ms__gte", arguments.get("from"));
+        }
+        if (arguments.has("to")) {
+            times.set("time_ms__lt", arguments.get("to"));
+        }
+        return FIELDS.filter(times).and(FIELDS.filter(arguments));
+    }
+
+    /** The records of an event of {@code ProjectRooms.records()} that pass the filters, in their order. */
+    public List<Found> matching(RoomEvent<byte[]> event) {
+        return candidates(event).stream().filter(ofRecord).toList();
+    }
+
+    boolean matches(Found record) {
+        return ofRecord.test(record);
+    }
+
+    /** All records of an event; none if a filter excludes the whole event. */
+    List<Found> candidates(RoomEvent<byte[]> event) {
+        String batch = event.streamId();
+        String source = RawLineBatch.sourceOf(event);
+        long received = ProjectRooms.receivedMillis(event);
+        if (hidden.contains(source)
+                || !LogRecord.canOverlap(event, fromMillis, toMillis)
+                || !ofEvent.test(new Found(project, batch, 0, received, source, "", BLANK))) {
+            return List.of();
+        }
+        List<Found> all = recordsOf(project, event);
+        all.replaceAll(each -> each.withPattern(asked.getOrDefault(each.patternId(), each.patternId())));
+        return all;
+    }
+
+    /** All records of an event, as they are stored. */
+    public static List<Found> recordsOf(String project, RoomEvent<byte[]> event) {
+        String source = RawLineBatch.sourceOf(event);
+        long received = ProjectRooms.receivedMillis(event);
+        List<Found> all = new ArrayList<>();
+        for (LogRecord each : LogRecord.decode(event.value())) {
+            all.add(new Found(project, event.streamId(), all.size(), received, source, each.patternId(), each));
+        }
+        return all;
+    }
+
+    /** Some of them, which takes less time than all. Each comes with the size of its JSON. */
+    public static void recordsOf(String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> taker) {
+        String source = RawLineBatch.sourceOf(event);
+        long received = ProjectRooms.receivedMillis(event);
+        LogRecord.decode(
+                event.value(),
+                indexes,
+                (index, each, bytes) -> taker.accept(
+                        new Found(project, event.streamId(), index, received, source, each.patternId(), each), bytes));
+    }
+
+    /** A text that is not known is null. */
+    public static ObjectNode json(Found record) {
+        ParsedLogEntry entry = record.entry();
+        // With capacity for all fields, so that the map does not grow for each record of an export.
+        ObjectNode json = new ObjectNode(SnakeCaseJson.MAPPER.getNodeFactory(), LinkedHashMap.newLinkedHashMap(18))
+                .put("id", record.id())
+                .put("project", record.project())
+                .put("time_ms", record.timeMillis())
+                .put("received_ms", record.receivedMillis())
+                .put("source", record.source())
+                .put("level", entry.level().text())
+                .put("message", entry.message())
+                .put("body", entry.body())
+                .put("logger", orNull(entry.logger()))
+                .put("thread", orNull(entry.thread()))
+                .put("trace_id", orNull(entry.traceId()))
+                .put("span_id", orNull(entry.spanId()))
+                .put("format", entry.format())
+                .put("lines", entry.lines())
+                .put("pattern_id", orNull(record.patternId()));
+        if (entry.continuation()) {
+            json.put("continuation", true);
+        }
+        return json.set("attributes", attributes(record));
+    }
+
+    /** Those of its JSON. */
+    public static ObjectNode attributes(Found record) {
+        ObjectNode attributes = SnakeCaseJson.MAPPER.createObjectNode();
+        record.entry().fields().forEach(attributes::put);
+        return attributes.put(LogRecord.TEMPLATE, record.stored().template());
+    }
+
+    /** About the size of its JSON. */
+    public static long chars(ParsedLogEntry entry) {
+        // The template is about as long as the message.
+        return entry.body().length()
+                + 2L * entry.message().length()
+                + entry.fields().entrySet().stream()
+                        .mapToLong(
+                                each -> each.getKey().length() + each.getValue().length())
+                        .sum();
+    }
+
+    private static @Nullable String orNull(String text) {
+        return text.isEmpty() ? null : text;
+    }
+}

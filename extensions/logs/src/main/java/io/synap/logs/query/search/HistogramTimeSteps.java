@@ -1,0 +1,53 @@
+package io.synap.logs.query.search;
+
+import io.synap.extension.command.ExtensionRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/** The time steps of a histogram. They start at multiples of their width, counted from 1970 in UTC. Immutable. */
+record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
+    static final int COUNT_MAX = 1000;
+    static final long WIDTH_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
+
+    /** One step for all times that a record can have. */
+    static final HistogramTimeSteps ONE = new HistogramTimeSteps(Long.MIN_VALUE / 4, Long.MAX_VALUE, 1);
+
+    private static final long NANOS = 1_000_000;
+    private static final int COUNT_WANTED = 100;
+    private static final List<Long> ROUND_WIDTHS = LongStream.concat(
+                    LongStream.of(1, 10, 100),
+                    LongStream.of(1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400)
+                            .map(seconds -> seconds * 1000))
+            .boxed()
+            .toList();
+
+    /**
+     * The steps that cover two times and all between them.
+     *
+     * @param widthMillis 0 for a round one that gives at most 100 steps
+     * @throws SynapException INVALID_ARGUMENT if they are too many
+     */
+    static HistogramTimeSteps over(long firstNanos, long lastNanos, long widthMillis) {
+        long first = Math.floorDiv(firstNanos, NANOS);
+        long last = Math.floorDiv(lastNanos, NANOS);
+        long width = widthMillis == 0 ? roundWidth(last - first) : widthMillis;
+        long count = lastNanos < firstNanos ? 0 : Math.floorDiv(last, width) - Math.floorDiv(first, width) + 1;
+        if (count > COUNT_MAX) {
+            throw ExtensionRequest.invalid("a histogram has at most " + COUNT_MAX + " steps, and this one would have "
+                    + count + "; raise step_ms or choose a shorter range");
+        }
+        return new HistogramTimeSteps(Math.floorDiv(first, width) * width, width, (int) count);
+    }
+
+    private static long roundWidth(long spanMillis) {
+        long least = Math.ceilDiv(spanMillis, COUNT_WANTED - 1);
+        long day = ROUND_WIDTHS.getLast();
+        return ROUND_WIDTHS.stream().filter(each -> each >= least).findFirst().orElse(Math.ceilDiv(least, day) * day);
+    }
+
+    /** A time outside the steps gives an index outside them. */
+    long indexOf(long timeNanos) {
+        return Math.floorDiv(Math.floorDiv(timeNanos, NANOS) - startMillis, widthMillis);
+    }
+}

@@ -1,0 +1,76 @@
+package io.synap.logs.query.search;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.query.index.IndexSearch;
+import io.synap.logs.query.index.SearchCriteria;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.logs.store.LogProjectStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request's search query, in any mode. Immutable.
+ *
+ * @param patterns those that were found by semantic search, the best first; null in the mode {@code text}
+ * @param isLate whether the time has ended before all patterns were searched
+ */
+record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isLate) {
+    /** As {@link LogCommand#takes} has them, beside those of {@link Selection#declare}. */
+    static final String ARGUMENTS = "project:string q?:string mode?:string patterns?:integer last_ms?:integer";
+
+    private static final int PATTERNS_DEFAULT = 5;
+    private static final int PATTERNS_MAX = 16;
+    private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
+
+    /** @param finder gives the patterns for a query and a limit */
+    static LogSearchQuery of(
+            LogProjectStore store,
+            ExtensionRequest request,
+            BiFunction<String, Integer, SemanticPatternSearch.Result> finder) {
+        String mode = request.text("mode", "text");
+        if (!Set.of("text", "meaning", "both").contains(mode)) {
+            throw ExtensionRequest.invalid("mode must be text, meaning or both");
+        }
+        int most = (int) request.integer("patterns", PATTERNS_DEFAULT, 1, PATTERNS_MAX);
+        ObjectNode arguments = request.arguments().deepCopy();
+        if (request.has("last_ms")) {
+            if (request.has("from")) {
+                throw ExtensionRequest.invalid("a search has from or last_ms, not both");
+            }
+            arguments.put("from", store.clock().millis() - request.integer("last_ms", 0, 1, LAST_MILLIS_MAX));
+        }
+        if (mode.equals("text")) {
+            return new LogSearchQuery(SearchCriteria.of(store, request.project(), arguments), null, false);
+        }
+        String text = SearchCriteria.textOf(arguments);
+        if (text.isBlank()) {
+            throw ExtensionRequest.invalid("the mode " + mode + " needs a question in q");
+        }
+        SemanticPatternSearch.Result found = finder.apply(text, most);
+        List<String> ids =
+                found.matches().stream().map(SemanticPatternSearch.Match::id).toList();
+        return new LogSearchQuery(
+                SearchCriteria.of(store, request.project(), arguments, mode.equals("both"), ids),
+                found.matches(),
+                found.timedOut());
+    }
+
+    /** Adds what every answer says about itself. */
+    ObjectNode describe(IndexSearch search, ObjectNode json) {
+        json.put("timed_out", isLate || search.isTimedOut()).put("partial", isLate || search.isPartial());
+        json.set("index", search.lag().json());
+        if (patterns != null) {
+            ArrayNode shown = json.putArray("patterns");
+            patterns.forEach(each -> shown.addObject()
+                    .put("id", each.id())
+                    .put("template", each.pattern().template())
+                    .put("score", Math.round(each.score() * 1000) / 1000.0));
+        }
+        return json;
+    }
+}

@@ -1,0 +1,181 @@
+package io.synap.logs.query.search;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.query.index.IndexSearch;
+import io.synap.logs.query.index.IndexStatus;
+import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.query.index.SearchCriteria;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.SnakeCaseJson;
+import java.util.List;
+import java.util.Map;
+
+/** Searches the records of a project, and counts them by time and by value. Thread-safe. */
+public final class SearchCommands {
+    private static final String PATH = LogCommand.PROJECT + "/search";
+    private static final String DESCRIPTION = " timed_out:boolean partial:boolean index:object patterns?:array";
+
+    static final LogCommand SEARCH = LogRecordQuery.declare(LogCommand.of(
+                    "logs.search",
+                    ProjectPermission.READ,
+                    "Finds records by time, fields, words or meaning, the newest first.")
+            .at("GET", PATH)
+            .takes(LogSearchQuery.ARGUMENTS + " count?:boolean row_cursors?:boolean"));
+    private static final LogCommand HISTOGRAM = FilteredRecordScan.declare(LogCommand.of(
+                    "logs.histogram",
+                    ProjectPermission.READ,
+                    "Counts the records that a search finds by steps of time.")
+            .at("GET", PATH + "/histogram")
+            .takes(LogSearchQuery.ARGUMENTS + " step_ms?:integer by?:string groups?:integer")
+            .answers("by:string step_ms:integer total:integer groups:array buckets:array" + DESCRIPTION));
+    private static final LogCommand VALUES = FilteredRecordScan.declare(LogCommand.of(
+                    "logs.top_values",
+                    ProjectPermission.READ,
+                    "Finds the most frequent values of a field among the records of a search.")
+            .at("GET", PATH + "/values")
+            .takes(LogSearchQuery.ARGUMENTS + " field:string limit?:integer")
+            .answers("field:string total:integer missing:integer distinct:integer values:array" + DESCRIPTION));
+    private static final LogCommand STATUS = LogCommand.of(
+                    "logs.index_status",
+                    ProjectPermission.READ,
+                    "Shows how much of a project the search index of this node has.")
+            .at("GET", PATH + "/index")
+            .takes("project:string")
+            .answers("state:string reason:any behind_batches:integer behind_ms:integer records:integer"
+                    + " node_bytes:integer rebuilt_ms?:integer rebuilt_reason?:string");
+
+    public static final List<LogCommand> COMMANDS = List.of(SEARCH, HISTOGRAM, VALUES, STATUS);
+
+    /** Each has a count for each step. */
+    private static final int HISTOGRAM_VALUES_MAX = 1000;
+
+    private static final int VALUES_MAX = 50_000;
+    private static final int GROUPS_MAX = 50;
+
+    private record ValueCount(String value, long count) {}
+
+    private final LogProjectStore store;
+    private final LogIndex index;
+    private final SemanticPatternSearch meaning;
+
+    public SearchCommands(LogProjectStore store, LogIndex index, SemanticPatternSearch meaning) {
+        this.store = store;
+        this.index = index;
+        this.meaning = meaning;
+    }
+
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return Map.of(SEARCH, this::search, HISTOGRAM, this::histogram, VALUES, this::values, STATUS, this::status);
+    }
+
+    private LogSearchQuery question(ExtensionRequest request) {
+        return LogSearchQuery.of(store, request, (text, most) -> meaning.find(request.project(), text, most));
+    }
+
+    private IndexSearch start(SearchCriteria criteria) {
+        return index.search(criteria, store.settings().index().searchTimeMax());
+    }
+
+    ExtensionReply search(ExtensionRequest request) {
+        SearchResultPage page = new SearchResultPage(request);
+        LogSearchQuery question = question(request);
+        try (IndexSearch search = start(question.criteria())) {
+            return page.answer(question, search);
+        }
+    }
+
+    private ExtensionReply histogram(ExtensionRequest request) {
+        String by = request.text("by", "level");
+        int shown = (int) request.integer("groups", 10, 1, GROUPS_MAX);
+        long width = request.integer("step_ms", 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
+        LogSearchQuery question = question(request);
+        try (IndexSearch search = start(question.criteria())) {
+            IndexSearch.Span span = search.span();
+            HistogramTimeSteps steps = HistogramTimeSteps.over(span.firstNanos(), span.lastNanos(), width);
+            List<FieldValueCounts.Group> all =
+                    new FieldValueCounts(by, HISTOGRAM_VALUES_MAX, steps).count(search, store.rooms(request.project()));
+            List<FieldValueCounts.Group> largest = largest(all, shown);
+            ObjectNode json = SnakeCaseJson.MAPPER
+                    .createObjectNode()
+                    .put("by", by)
+                    .put("step_ms", steps.widthMillis())
+                    .put("total", total(all));
+            json.set("groups", counts(largest));
+            ArrayNode buckets = json.putArray("buckets");
+            for (int i = 0; i < steps.count(); i++) {
+                int step = i;
+                ObjectNode counts = buckets.addObject()
+                        .put("start_ms", steps.startMillis() + step * steps.widthMillis())
+                        .put(
+                                "count",
+                                all.stream()
+                                        .mapToLong(group -> group.counts[step])
+                                        .sum())
+                        .putObject("counts");
+                largest.stream()
+                        .filter(group -> group.counts[step] > 0)
+                        .forEach(group -> counts.put(group.value, group.counts[step]));
+            }
+            return ExtensionReply.of(question.describe(search, json));
+        }
+    }
+
+    private ExtensionReply values(ExtensionRequest request) {
+        String field = request.text("field");
+        int shown = (int) request.integer("limit", 10, 1, 1000);
+        LogSearchQuery question = question(request);
+        try (IndexSearch search = start(question.criteria())) {
+            List<FieldValueCounts.Group> all = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)
+                    .count(search, store.rooms(request.project()));
+            List<FieldValueCounts.Group> named = largest(all, VALUES_MAX);
+            ObjectNode json = SnakeCaseJson.MAPPER
+                    .createObjectNode()
+                    .put("field", field)
+                    .put("total", total(all))
+                    .put("missing", total(all) - total(named))
+                    .put("distinct", named.size());
+            json.set("values", counts(largest(named, shown)));
+            return ExtensionReply.of(question.describe(search, json));
+        }
+    }
+
+    private static List<FieldValueCounts.Group> largest(List<FieldValueCounts.Group> all, int most) {
+        return all.stream().filter(group -> !group.value.isEmpty()).limit(most).toList();
+    }
+
+    private static long total(List<FieldValueCounts.Group> groups) {
+        return groups.stream().mapToLong(group -> group.count).sum();
+    }
+
+    private static JsonNode counts(List<FieldValueCounts.Group> groups) {
+        return SnakeCaseJson.MAPPER.valueToTree(groups.stream()
+                .map(group -> new ValueCount(group.value, group.count))
+                .toList());
+    }
+
+    private ExtensionReply status(ExtensionRequest request) {
+        try (IndexSearch search =
+                start(SearchCriteria.of(store, request.project(), SnakeCaseJson.MAPPER.createObjectNode()))) {
+            long records = search.count();
+            IndexStatus status = search.lag().status();
+            ObjectNode json = search.lag()
+                    .json()
+                    .put("records", records)
+                    .put("node_bytes", store.counters().indexBytes.get());
+            if (status.rebuiltMillis() != 0) {
+                json.put("rebuilt_ms", status.rebuiltMillis()).put("rebuilt_reason", status.rebuiltReason());
+            }
+            return ExtensionReply.of(json);
+        }
+    }
+}

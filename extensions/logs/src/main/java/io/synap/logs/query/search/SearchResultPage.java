@@ -1,0 +1,96 @@
+package io.synap.logs.query.search;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.query.index.IndexSearch;
+import io.synap.logs.query.index.SearchHit;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** One page of search results, in time order. Confined to one thread. */
+final class SearchResultPage {
+    /** A page of long records ends early. */
+    private static final long CHARS_MAX = 2 << 20;
+
+    private static final Pattern CURSOR = Pattern.compile("(asc|desc)_(-?\\d{1,19})_(\\d{1,18})");
+
+    private final ExtensionRequest request;
+    private final boolean newestFirst;
+    private final boolean counts;
+    private final int limit;
+    private final int offset;
+    private final @Nullable SearchHit after;
+
+    private final List<ObjectNode> records = new ArrayList<>();
+    private final List<SearchHit> hits = new ArrayList<>();
+    private long found;
+    private long chars;
+    private boolean hasMore;
+
+    /** Checks the arguments. */
+    SearchResultPage(ExtensionRequest request) {
+        if (!request.text("order_by", "time_ms").equals("time_ms")) {
+            throw ExtensionRequest.invalid("a search can only be ordered by time_ms");
+        }
+        this.request = request;
+        newestFirst = ListQuerySchema.isDescending(request, true);
+        counts = request.flag("count");
+        limit = ListQuerySchema.limit(request);
+        offset = ListQuerySchema.offset(request);
+        after = request.has("cursor") ? hit(request.text("cursor"), newestFirst) : null;
+    }
+
+    private static SearchHit hit(String cursor, boolean newestFirst) {
+        Matcher parts = CURSOR.matcher(cursor);
+        if (!parts.matches() || parts.group(1).equals("desc") != newestFirst) {
+            throw ListQuerySchema.invalidCursor();
+        }
+        try {
+            return new SearchHit(Long.parseLong(parts.group(2)), Long.parseLong(parts.group(3)));
+        } catch (NumberFormatException tooLarge) {
+            throw ListQuerySchema.invalidCursor();
+        }
+    }
+
+    ExtensionReply answer(LogSearchQuery question, IndexSearch search) {
+        search.read(newestFirst, after, this::add);
+        if (search.isTimedOut() && found < offset) {
+            throw ExtensionRequest.invalid("the search did not reach the offset in time; page with the cursor");
+        }
+        SearchHit next = hasMore ? hits.getLast() : search.isTimedOut() ? search.reached() : null;
+        Long total = hasMore || after != null ? null : Long.valueOf(found);
+        if (total == null && counts) {
+            total = search.count();
+        }
+        ExtensionReply.Value reply = ListQuerySchema.page(
+                request, records, search.isTimedOut() ? null : total, next == null ? null : cursor(next));
+        if (request.flag(ListQuerySchema.ROW_CURSORS)) {
+            ArrayNode cursors = reply.json().withArray("/metadata/" + ListQuerySchema.ROW_CURSORS);
+            hits.forEach(hit -> cursors.add(cursor(hit)));
+        }
+        var _ = question.describe(search, reply.json().withObjectProperty("metadata"));
+        return reply;
+    }
+
+    private String cursor(SearchHit after) {
+        return (newestFirst ? "desc_" : "asc_") + after.timeNanos() + "_" + after.place();
+    }
+
+    private boolean add(Found record, SearchHit hit) {
+        hasMore = records.size() == limit || chars > CHARS_MAX;
+        if (!hasMore && ++found > offset) {
+            records.add(LogRecordQuery.json(record));
+            chars += LogRecordQuery.chars(record.entry());
+            hits.add(hit);
+        }
+        return !hasMore;
+    }
+}

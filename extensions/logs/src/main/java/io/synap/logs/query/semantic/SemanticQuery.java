@@ -1,0 +1,85 @@
+package io.synap.logs.query.semantic;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** A query's terms and their synonyms. Immutable. */
+final class SemanticQuery {
+    /** A phrase that counts as a part of an occurrence of a term. */
+    private record Synonym(List<String> stems, int term, double weight) {}
+
+    private static final double SYNONYM_WEIGHT = 0.7;
+
+    /** Of a term that is the start or the end of a word, as in "usbcore". */
+    private static final double PART_WEIGHT = 0.5;
+
+    private static final int PART_CHARS_MIN = 3;
+
+    /** Further ones count only for the vector. */
+    private static final int TERMS_MAX = 32;
+
+    private final List<String> terms;
+
+    /** By their first stem. */
+    private final Map<String, List<Synonym>> synonyms = new HashMap<>();
+
+    SemanticQuery(String text) {
+        List<String> stems = WordStemmer.stems(text);
+        terms = stems.stream()
+                .filter(SynonymVocabulary.ENGLISH::counts)
+                .distinct()
+                .limit(TERMS_MAX)
+                .toList();
+        for (SynonymVocabulary.Use use : SynonymVocabulary.ENGLISH.uses(stems)) {
+            for (String stem : use.stems()) {
+                if (terms.contains(stem)) {
+                    use.group()
+                            .phrases()
+                            .forEach(phrase -> synonyms.computeIfAbsent(phrase.getFirst(), key -> new ArrayList<>())
+                                    .add(new Synonym(
+                                            phrase,
+                                            terms.indexOf(stem),
+                                            SYNONYM_WEIGHT * use.group().weight())));
+                }
+            }
+        }
+    }
+
+    List<String> terms() {
+        return terms;
+    }
+
+    int size() {
+        return terms.size();
+    }
+
+    /** For each term, how well a text has it: from 0 to 1. */
+    double[] matches(List<String> stems) {
+        double[] matches = new double[terms.size()];
+        for (int at = 0; at < stems.size(); at++) {
+            String stem = stems.get(at);
+            for (int i = 0; i < matches.length; i++) {
+                matches[i] = Math.max(matches[i], match(terms.get(i), stem));
+            }
+            for (Synonym each : synonyms.getOrDefault(stem, List.of())) {
+                if (stems.subList(at, Math.min(stems.size(), at + each.stems().size()))
+                        .equals(each.stems())) {
+                    matches[each.term()] = Math.max(matches[each.term()], each.weight());
+                }
+            }
+        }
+        return matches;
+    }
+
+    private static double match(String term, String stem) {
+        if (term.equals(stem)) {
+            return 1;
+        }
+        boolean isPart = term.length() >= PART_CHARS_MIN
+                && !Character.isDigit(term.charAt(0))
+                && (stem.startsWith(term) || stem.endsWith(term));
+        return isPart ? PART_WEIGHT : 0;
+    }
+}

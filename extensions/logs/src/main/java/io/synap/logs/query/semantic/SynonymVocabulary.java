@@ -1,0 +1,70 @@
+package io.synap.logs.query.semantic;
+
+import io.synap.extension.text.ClasspathResources;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The words of operators, from the resource {@code vocabulary.txt}, which explains its format. Immutable. */
+final class SynonymVocabulary {
+    /** @param name unique, and unlike any stem */
+    record Group(String name, double weight, List<List<String>> phrases) {}
+
+    /** A phrase of a text that belongs to a group, and to so many in all. */
+    record Use(List<String> stems, Group group, int groups) {}
+
+    static final SynonymVocabulary ENGLISH = new SynonymVocabulary();
+    private static final int PHRASE_WORDS_MAX = 3;
+
+    private final Set<String> ignored = new HashSet<>();
+    private final Map<List<String>, List<Group>> groups = new HashMap<>();
+
+    private SynonymVocabulary() {
+        for (String line : ClasspathResources.text(SynonymVocabulary.class, "vocabulary.txt")
+                .lines()
+                .toList()) {
+            if (line.isBlank() || line.startsWith("#")) {
+                continue;
+            }
+            List<String> words = List.of(line.split(" +", -1));
+            List<List<String>> phrases =
+                    words.stream().skip(1).map(WordStemmer::stems).distinct().toList();
+            Group group = new Group(line, Double.parseDouble(words.getFirst()), phrases);
+            phrases.forEach(phrase -> add(phrase, group));
+        }
+    }
+
+    private void add(List<String> phrase, Group group) {
+        if (group.weight() == 0) {
+            ignored.addAll(phrase);
+        } else {
+            groups.computeIfAbsent(phrase, key -> new ArrayList<>()).add(group);
+        }
+    }
+
+    /** False for words such as "the". */
+    boolean counts(String stem) {
+        return !ignored.contains(stem);
+    }
+
+    /** True for "error" and its synonyms, which fit most subjects. */
+    boolean isGeneral(String stem) {
+        return groups.getOrDefault(List.of(stem), List.of()).stream()
+                .anyMatch(group -> group.phrases().contains(List.of("error")));
+    }
+
+    List<Use> uses(List<String> stems) {
+        List<Use> uses = new ArrayList<>();
+        for (int start = 0; start < stems.size(); start++) {
+            for (int end = start + 1; end <= Math.min(stems.size(), start + PHRASE_WORDS_MAX); end++) {
+                List<String> phrase = stems.subList(start, end);
+                List<Group> all = groups.getOrDefault(phrase, List.of());
+                all.forEach(group -> uses.add(new Use(phrase, group, all.size())));
+            }
+        }
+        return uses;
+    }
+}

@@ -1,0 +1,75 @@
+package io.synap.logs.query.semantic;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Splits texts into words, and finds the stems of English words. Stateless. */
+final class WordStemmer {
+    /** The first one that fits is removed. */
+    private static final List<String> ENDINGS = List.of(
+            "ization", "ation", "ating", "ated", "ate", "izing", "ized", "ize", "ment", "ion", "ing", "ure", "ed");
+
+    private static final int STEM_CHARS_MIN = 3;
+
+    private WordStemmer() {}
+
+    /** Runs of letters or of digits. A name such as {@code IOException} has two words. They keep their case. */
+    static List<String> split(String text) {
+        List<String> words = new ArrayList<>();
+        String plain = text.replace("n't", " not").replace("n’t", " not");
+        int start = 0;
+        for (int i = 0; i <= plain.length(); i++) {
+            boolean isGap = i == plain.length() || !Character.isLetterOrDigit(plain.charAt(i));
+            if (isGap || (i > start && startsWord(plain, i))) {
+                if (i > start) {
+                    words.add(plain.substring(start, i));
+                }
+                start = isGap ? i + 1 : i;
+            }
+        }
+        return words;
+    }
+
+    private static boolean startsWord(String text, int at) {
+        char before = text.charAt(at - 1);
+        char here = text.charAt(at);
+        if (Character.isDigit(before) != Character.isDigit(here) || Character.isIdeographic(here)) {
+            return true;
+        }
+        return Character.isUpperCase(here)
+                && (Character.isLowerCase(before)
+                        || (at + 1 < text.length() && Character.isLowerCase(text.charAt(at + 1))));
+    }
+
+    static List<String> stems(String text) {
+        return split(text).stream().map(WordStemmer::stem).toList();
+    }
+
+    /** In lower case. It need not be a word: "deleted" and "deletion" give "delet". */
+    static String stem(String word) {
+        String stem = word.toLowerCase(Locale.ROOT);
+        if (stem.length() <= STEM_CHARS_MIN) {
+            return stem;
+        }
+        if (stem.endsWith("ies") || stem.endsWith("ied")) {
+            return stem.substring(0, stem.length() - 3) + "y";
+        }
+        if (stem.endsWith("ully") || stem.endsWith("ally") || stem.endsWith("edly")) {
+            stem = stem.substring(0, stem.length() - 2);
+        } else if (stem.endsWith("s") && !stem.endsWith("ss") && !stem.endsWith("us")) {
+            stem = stem.substring(0, stem.length() - 1);
+        }
+        for (String ending : ENDINGS) {
+            if (stem.endsWith(ending) && stem.length() - ending.length() >= STEM_CHARS_MIN) {
+                stem = stem.substring(0, stem.length() - ending.length());
+                break;
+            }
+        }
+        int last = stem.length() - 1;
+        boolean dropsLast = last >= STEM_CHARS_MIN
+                && Character.isLetter(stem.charAt(last))
+                && (stem.charAt(last) == 'e' || stem.charAt(last) == stem.charAt(last - 1));
+        return dropsLast ? stem.substring(0, last) : stem;
+    }
+}

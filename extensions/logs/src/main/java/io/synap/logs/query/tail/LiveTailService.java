@@ -1,0 +1,118 @@
+package io.synap.logs.query.tail;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * The live tails of a server. One thread decodes and filters for all of them, so they cannot take more than one core. It exists
+ * only while there are tails. Thread-safe; no public method waits.
+ */
+public final class LiveTailService implements AutoCloseable {
+    /** Each holds an {@link TailEventBuffer}. */
+    public static final int TAILS_MAX = 1000;
+
+    /** The filters on records, {@code from} and {@code cursor}, as {@link LogCommand#takes} has them. A tail has no pages. */
+    public static final String ARGUMENTS = LogRecordQuery.declare(
+                    LogCommand.of("", ProjectPermission.READ, "").takes("project:string"))
+            .takes()
+            .replaceAll("(project|limit|offset|order|order_by)\\??:\\w+ ", "");
+
+    /** The decoded records that all tails together hold for their clients. */
+    static final int HELD_BYTES_MAX = 16 << 20;
+
+    /** What a tail may hold also beyond that, so that slow clients do not stop the others. */
+    static final int SLICE_BYTES_MIN = 16 << 10;
+
+    /** What waits in all buffers. */
+    final AtomicLong inboxBytes = new AtomicLong();
+
+    private final Supplier<LogProjectStore> store;
+    private final Semaphore places = new Semaphore(TAILS_MAX);
+    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().name("synap-logs-tail").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
+
+    /** Confined to the thread. */
+    private long heldBytes;
+
+    /** @param store may wait; only the thread of the tails calls it */
+    public LiveTailService(Supplier<LogProjectStore> store) {
+        this.store = store;
+        thread.setRemoveOnCancelPolicy(true);
+        thread.setKeepAliveTime(10, TimeUnit.SECONDS);
+        thread.allowCoreThreadTimeOut(true);
+    }
+
+    /** Opens a tail of whole records. */
+    public LiveTailSubscription open(
+            String project, ObjectNode filters, TailCursor start, LiveTailSubscription.Listener listener) {
+        return open(project, filters, start, () -> LiveTailSubscription.Form.RECORDS, listener);
+    }
+
+    /**
+     * Opens a tail, which reads nothing before {@link LiveTailSubscription#next}.
+     *
+     * @param filters the arguments of {@link LogRecordQuery}
+     * @param form is called on the thread of the tails; its exception ends the tail
+     * @throws SynapException INVALID_ARGUMENT, TOO_MANY_SUBSCRIPTIONS
+     */
+    public LiveTailSubscription open(
+            String project,
+            ObjectNode filters,
+            TailCursor start,
+            Supplier<LiveTailSubscription.Form> form,
+            LiveTailSubscription.Listener listener) {
+        var _ = LogRecordQuery.filter(filters);
+        if (!places.tryAcquire()) {
+            throw new SynapException(
+                    ErrorCode.TOO_MANY_SUBSCRIPTIONS, "a server has at most " + TAILS_MAX + " live tails of logs");
+        }
+        return new LiveTailSubscription(this, project, filters, start, form, listener);
+    }
+
+    public static SynapException notFound(String project) {
+        return new SynapException(ErrorCode.PROJECT_NOT_FOUND, "no project has the id '" + project + "'");
+    }
+
+    LogProjectStore store() {
+        return store.get();
+    }
+
+    void execute(Runnable task) {
+        thread.execute(task);
+    }
+
+    Future<?> repeat(Duration pause, Runnable task) {
+        return thread.scheduleWithFixedDelay(task, pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    boolean isFull() {
+        return heldBytes >= HELD_BYTES_MAX;
+    }
+
+    /** @param change negative if records were sent */
+    void held(long change) {
+        heldBytes += change;
+    }
+
+    void closed() {
+        places.release();
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

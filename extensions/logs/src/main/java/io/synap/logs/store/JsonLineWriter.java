@@ -1,0 +1,119 @@
+package io.synap.logs.store;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.logs.parse.SwarByteSearch;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.Arrays;
+import java.util.Map;
+
+/**
+ * Writes the JSON of lines and records. It copies a text as a whole unless it needs escapes, which is several times faster than
+ * a generator that looks at each character. Confined to one thread.
+ */
+final class JsonLineWriter {
+    /** Jackson refuses very long names when it reads, and keeps thousands of names on the heap. */
+    private static final int NAME_CHARS_MAX = 256;
+
+    private static final int FLUSH_BYTES = 16 << 10;
+
+    private byte[] bytes = new byte[1024];
+    private int size;
+
+    /** Writes ASCII as it is. */
+    JsonLineWriter raw(String json) {
+        byte[] plain = json.getBytes(ISO_8859_1);
+        put(plain, 0, plain.length);
+        return this;
+    }
+
+    JsonLineWriter number(long value) {
+        return raw(Long.toString(value));
+    }
+
+    /** Writes a string. Half of a surrogate pair becomes a question mark. */
+    JsonLineWriter text(String text) {
+        byte[] plain = text.getBytes(UTF_8);
+        put('"');
+        int from = 0;
+        for (int special; (special = nextSpecial(plain, from)) < plain.length; from = special + 1) {
+            put(plain, from, special);
+            escape(plain[special]);
+        }
+        put(plain, from, plain.length);
+        put('"');
+        return this;
+    }
+
+    /** @param before a comma and the name of the member */
+    JsonLineWriter textIfAny(String before, String text) {
+        return text.isEmpty() ? this : raw(before).text(text);
+    }
+
+    /** Writes the members of an object, with commas between them. */
+    JsonLineWriter members(Map<String, String> texts) {
+        int start = size;
+        for (Map.Entry<String, String> each : texts.entrySet()) {
+            if (size > start) {
+                put(',');
+            }
+            text(each.getKey().substring(0, Math.min(each.getKey().length(), NAME_CHARS_MAX)));
+            put(':');
+            text(each.getValue());
+        }
+        return this;
+    }
+
+    void endLine(OutputStream out, boolean isLast) throws IOException {
+        put('\n');
+        if (isLast || size >= FLUSH_BYTES) {
+            out.write(bytes, 0, size);
+            size = 0;
+        }
+    }
+
+    private static int nextSpecial(byte[] text, int from) {
+        int i = from;
+        for (; i + Long.BYTES <= text.length; i += Long.BYTES) {
+            long eight = SwarByteSearch.at(text, i);
+            if (SwarByteSearch.hasBelow(eight, ' ')
+                    || SwarByteSearch.has(eight, '"')
+                    || SwarByteSearch.has(eight, '\\')) {
+                break;
+            }
+        }
+        while (i < text.length && (text[i] & 0xff) >= ' ' && text[i] != '"' && text[i] != '\\') {
+            i++;
+        }
+        return i;
+    }
+
+    private void escape(byte special) {
+        put('\\');
+        switch (special) {
+            case '"', '\\' -> put(special);
+            case '\n' -> put('n');
+            case '\t' -> put('t');
+            default -> raw(special < 0x10 ? "u000" : "u001").put(Character.forDigit(special & 0xf, 16));
+        }
+    }
+
+    private void put(int one) {
+        reserve(1);
+        bytes[size++] = (byte) one;
+    }
+
+    private void put(byte[] more, int from, int to) {
+        reserve(to - from);
+        System.arraycopy(more, from, bytes, size, to - from);
+        size += to - from;
+    }
+
+    private void reserve(int more) {
+        if (size + more > bytes.length) {
+            bytes = Arrays.copyOf(bytes, 2 * (size + more));
+        }
+    }
+}

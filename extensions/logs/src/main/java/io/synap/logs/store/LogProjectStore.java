@@ -1,0 +1,110 @@
+package io.synap.logs.store;
+
+import io.synap.extension.storage.StorageBudget;
+import io.synap.client.SynapClient;
+import io.synap.client.codec.Codec;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.RoomSettings;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** What the commands and the sources of one server work on. Thread-safe. */
+public record LogProjectStore(
+        SynapClient client,
+        MetadataStore catalogue,
+        LogAnalysisSettings settings,
+        StorageBudget capacity,
+        LogAnalysisCounters counters,
+        Clock clock) {
+    private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
+
+    public static boolean isId(String text) {
+        return ID.matcher(text).matches();
+    }
+
+    /**
+     * Checks the id of a project, a source or a file.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    public static String checkId(String what, String id) {
+        if (!isId(id)) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "the id of a " + what
+                            + " has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
+        }
+        return id;
+    }
+
+    /**
+     * The rooms of a project that is not deleted.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    public ProjectRooms rooms(String project) {
+        return new ProjectRooms(client, catalogue.project(project).id());
+    }
+
+    /** A project with the default settings, which is not stored yet. */
+    public LogProjectDefinition newProject(String id) {
+        long now = clock.millis();
+        return new LogProjectDefinition(
+                checkId("project", id),
+                id,
+                "",
+                "UTC",
+                settings.retention().toMillis(),
+                settings.retentionBytes(),
+                now,
+                now,
+                0);
+    }
+
+    /** Creates or changes a project and its rooms. */
+    public void save(LogProjectDefinition project) {
+        new ProjectRooms(client, project.id())
+                .create(Duration.ofMillis(project.retentionMillis()), project.retentionBytes());
+        BlockingRooms<byte[]> rooms = client.rooms(Codec.bytes()).blocking();
+        String requests = ProjectRooms.REQUESTS + project.id();
+        if (ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.info(requests))) {
+            rooms.getOrCreate(requests, requestRetention(project));
+        }
+        catalogue.put(MetadataStore.PROJECTS, project.id(), "", project);
+    }
+
+    /** How many records of requests a project keeps. */
+    public RoomSettings requestRetention(LogProjectDefinition project) {
+        long own = project.retentionBytes() == 0 ? Long.MAX_VALUE : project.retentionBytes();
+        return RoomSettings.unchanged()
+                .keepFor(Duration.ofMillis(project.retentionMillis()))
+                .keepBytes(Math.min(own, settings.monitor().retentionBytes()));
+    }
+
+    /**
+     * Creates a project with the default settings if it is missing.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND if it is deleted, or if it may not be created
+     */
+    public void ensureProject(String id, boolean mayCreate) {
+        checkId("project", id);
+        var _ = catalogue.exclusively(() -> {
+            Optional<LogProjectDefinition> found = catalogue.find(MetadataStore.PROJECTS, id, "");
+            if (found.isEmpty() && mayCreate) {
+                save(newProject(id));
+            } else if (found.isEmpty() || found.get().deletedMillis() != 0) {
+                throw new SynapException(
+                        ErrorCode.PROJECT_NOT_FOUND,
+                        "the project '" + id + "' "
+                                + (found.isEmpty()
+                                        ? "does not exist, and this client may not create it"
+                                        : "is deleted"));
+            }
+            return id;
+        });
+    }
+}

@@ -1,0 +1,216 @@
+package io.synap.logs.store;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.client.room.RoomEvent;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * An entry with its pattern. An event in the records of a project has those of one {@link RawLineBatch}. Immutable.
+ *
+ * @param patternId empty if it has no pattern
+ * @param template as it was when the entry was mined
+ */
+public record LogRecord(ParsedLogEntry entry, String patternId, String template, StreamLabels sent) {
+    /** The type of the event. */
+    public static final String TYPE = "records";
+
+    /** The field of an event with the indexes of those records with which a pattern has started, separated by commas. */
+    public static final String FIRST = "first";
+
+    /** The attribute with the template, as in OpenTelemetry. */
+    public static final String TEMPLATE = "log.record.template";
+
+    /** A field of the event: the earliest and the latest time of its records, in milliseconds. Older events lack it. */
+    public static final String TIMES = "times";
+
+    /** A field of the event: the time of receipt in milliseconds, if that is not the time in its stream id. */
+    public static final String RECEIVED = "received";
+
+    private static final Map<String, LogEntryLevel> LEVELS = Stream.of(LogEntryLevel.values())
+            .collect(Collectors.toUnmodifiableMap(LogEntryLevel::text, level -> level));
+
+    /** The value of {@link #TIMES}. */
+    public static String timesOf(List<LogRecord> records, long receivedMillis) {
+        LongSummaryStatistics times = records.stream()
+                .mapToLong(each -> each.entry.timeNanos())
+                .map(nanos -> nanos == 0 ? receivedMillis : Math.floorDiv(nanos, 1_000_000))
+                .summaryStatistics();
+        return times.getMin() + " " + times.getMax();
+    }
+
+    /** Whether an event can have records from one time to before another. */
+    public static boolean canOverlap(RoomEvent<byte[]> event, long fromMillis, long toMillis) {
+        String[] times = event.fields().getOrDefault(TIMES, "").split(" ", -1);
+        return times.length != 2 || (Long.parseLong(times[0]) < toMillis && Long.parseLong(times[1]) >= fromMillis);
+    }
+
+    /** A record whose protocol has no labels. */
+    public LogRecord(ParsedLogEntry entry, String patternId, String template) {
+        this(entry, patternId, template, StreamLabels.NONE);
+    }
+
+    /** The data of an event. A record has labels and metadata only where they differ from those of the one before it. */
+    public static byte[] encode(List<LogRecord> records) {
+        StreamLabels[] before = {StreamLabels.NONE};
+        return CompressedJsonLines.write(records, (record, json) -> {
+            record.write(json, before[0]);
+            before[0] = record.sent;
+        });
+    }
+
+    /** The indexes in the field {@link #FIRST}. */
+    public static Set<Integer> firstOfPatterns(RoomEvent<byte[]> event) {
+        String first = event.fields().get(FIRST);
+        return first == null
+                ? Set.of()
+                : Stream.of(first.split(",", -1)).map(Integer::valueOf).collect(Collectors.toSet());
+    }
+
+    public static List<LogRecord> decode(byte[] data) {
+        StreamLabels[] before = {StreamLabels.NONE};
+        return CompressedJsonLines.read(data, json -> {
+            LogRecord record = read(json, before[0]);
+            before[0] = record.sent;
+            return record;
+        });
+    }
+
+    /** Takes the records that {@link #decode(byte[], BitSet, RecordVisitor)} finds. */
+    public interface RecordVisitor {
+        /** @param bytes of its JSON */
+        void take(int index, LogRecord record, int bytes);
+    }
+
+    /** Some records of an event, in their order. Of the others it parses only those that they have their labels from. */
+    public static void decode(byte[] data, BitSet indexes, RecordVisitor recordVisitor) {
+        byte[] lines = CompressedJsonLines.decompress(data);
+        // One character for each byte. A quotation mark in a value is escaped, so no value looks like a member.
+        String text = new String(lines, StandardCharsets.ISO_8859_1);
+        StreamLabels sent = StreamLabels.NONE;
+        int unread = 0;
+        for (int index = 0, start = 0, end; index < indexes.length() && start < lines.length; index++, start = end) {
+            int feed = text.indexOf('\n', start);
+            end = feed < 0 ? lines.length : feed + 1;
+            if (!indexes.get(index)) {
+                continue;
+            }
+            TreeSet<Integer> earlier = new TreeSet<>();
+            for (String member : List.of(",\"labels\":{", ",\"metadata\":{")) {
+                if (text.indexOf(member, unread, start) >= 0) {
+                    earlier.add(text.lastIndexOf('\n', text.lastIndexOf(member, start)) + 1);
+                }
+            }
+            for (int each : earlier) {
+                sent = read(lines, each, sent).sent;
+            }
+            LogRecord record = read(lines, start, sent);
+            recordVisitor.take(index, record, end - start);
+            sent = record.sent;
+            unread = end;
+        }
+    }
+
+    private static LogRecord read(byte[] lines, int start, StreamLabels before) {
+        return CompressedJsonLines.readOne(lines, start, json -> read(json, before));
+    }
+
+    private void write(JsonLineWriter json, StreamLabels before) {
+        json.raw("{\"body\":").text(entry.body());
+        if (entry.timeNanos() != 0) {
+            json.raw(",\"time_ns\":").number(entry.timeNanos());
+        }
+        if (entry.body().endsWith(entry.message())) {
+            json.raw(",\"message_start\":")
+                    .number((long) entry.body().length() - entry.message().length());
+        } else {
+            json.raw(",\"message\":").text(entry.message());
+        }
+        json.raw(",\"format\":").text(entry.format());
+        json.raw(",\"level\":").text(entry.level().text());
+        json.textIfAny(",\"logger\":", entry.logger()).textIfAny(",\"thread\":", entry.thread());
+        json.textIfAny(",\"trace_id\":", entry.traceId()).textIfAny(",\"span_id\":", entry.spanId());
+        if (entry.lines() != 1) {
+            json.raw(",\"lines\":").number(entry.lines());
+        }
+        if (entry.continuation()) {
+            json.raw(",\"continuation\":true");
+        }
+        json.textIfAny(",\"pattern_id\":", patternId);
+        if (!sent.labels().equals(before.labels())) {
+            json.raw(",\"labels\":{").members(sent.labels()).raw("}");
+        }
+        if (!sent.metadata().equals(before.metadata())) {
+            json.raw(",\"metadata\":{").members(sent.metadata()).raw("}");
+        }
+        json.raw(",\"attributes\":{").members(entry.fields());
+        // The last one of a name counts, and a sender can have its own template.
+        json.raw(entry.fields().isEmpty() ? "\"" + TEMPLATE + "\":" : ",\"" + TEMPLATE + "\":")
+                .text(template)
+                .raw("}}");
+    }
+
+    private static LogRecord read(JsonParser json, StreamLabels before) throws IOException {
+        StreamLabels sent = before;
+        Map<String, String> fields = new HashMap<>();
+        String body = "";
+        String message = null;
+        String format = ParsedLogEntry.UNPARSED;
+        LogEntryLevel level = LogEntryLevel.UNKNOWN;
+        String logger = "";
+        String thread = "";
+        String traceId = "";
+        String spanId = "";
+        String patternId = "";
+        boolean continuation = false;
+        long timeNanos = 0;
+        int messageStart = 0;
+        int lines = 1;
+        while (json.nextToken() == JsonToken.FIELD_NAME) {
+            String name = json.currentName();
+            json.nextToken();
+            switch (name) {
+                case "body" -> body = json.getText();
+                case "message" -> message = json.getText();
+                case "format" -> format = json.getText();
+                case "level" -> level = LEVELS.getOrDefault(json.getText(), LogEntryLevel.UNKNOWN);
+                case "logger" -> logger = json.getText();
+                case "thread" -> thread = json.getText();
+                case "trace_id" -> traceId = json.getText();
+                case "span_id" -> spanId = json.getText();
+                case "pattern_id" -> patternId = json.getText();
+                case "continuation" -> continuation = true;
+                case "time_ns" -> timeNanos = json.getLongValue();
+                case "message_start" -> messageStart = json.getIntValue();
+                case "lines" -> lines = json.getIntValue();
+                case "attributes" -> fields = CompressedJsonLines.readMembers(json);
+                case "labels" ->
+                    sent = new StreamLabels(
+                            Collections.unmodifiableSortedMap(new TreeMap<>(CompressedJsonLines.readMembers(json))),
+                            sent.metadata());
+                case "metadata" -> sent = new StreamLabels(sent.labels(), CompressedJsonLines.readMembers(json));
+                default -> json.skipChildren();
+            }
+        }
+        String template = Objects.requireNonNullElse(fields.remove(TEMPLATE), "");
+        String text = message == null ? body.substring(messageStart) : message;
+        ParsedLogEntry entry = new ParsedLogEntry(
+                body, text, timeNanos, level, logger, thread, traceId, spanId, fields, format, lines, continuation);
+        return new LogRecord(entry, patternId, template, sent);
+    }
+}

@@ -1,0 +1,355 @@
+package io.synap.logs.store;
+
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.SynapClient;
+import io.synap.client.codec.Codec;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.EventPage;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.PublishedEvent;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.room.RoomSettings;
+import io.synap.client.room.Trim;
+import io.synap.client.transport.Durability;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * The three rooms of a project. Its methods wait for the server. Immutable, thread-safe.
+ *
+ * <p>The <em>input</em> has {@link RawLineBatch}es and {@link WorkerControlEvent} events until they are committed. The <em>records</em> have
+ * the {@link LogRecord}s of each batch, with the stream id of that batch. The <em>state</em> is compacted, and has the
+ * patterns, the {@link LogSourceProgress}s and, as its last event, the {@link ProjectCheckpoint}.
+ */
+public final class ProjectRooms {
+    /** The start of all names of log analysis. The braces keep its rooms in one shard. */
+    public static final String PREFIX = "{logs}:";
+
+    public static final String INPUT = PREFIX + "input:";
+    public static final String RECORDS = PREFIX + "records:";
+    public static final String REQUESTS = PREFIX + "requests:";
+
+    /** One room for the entries of all projects. */
+    public static final String KNOWLEDGE = PREFIX + "knowledge";
+
+    /** Workers receive the id of a project on this channel when its input has grown. */
+    public static final String CHANNEL = "synap.logs.input";
+
+    /** The types of the events in the state. */
+    public static final String PATTERN = "pattern";
+
+    public static final String SOURCE = "source";
+    public static final String CHECKPOINT = "checkpoint";
+
+    private static final int PAGE_EVENTS = 200;
+
+    private final SynapClient client;
+    private final BlockingRooms<byte[]> rooms;
+    private final String project;
+
+    public ProjectRooms(SynapClient client, String project) {
+        this.client = client;
+        this.rooms = client.rooms(Codec.bytes()).blocking();
+        this.project = project;
+    }
+
+    public String project() {
+        return project;
+    }
+
+    /** For what this class has no method. */
+    public BlockingRooms<byte[]> rooms() {
+        return rooms;
+    }
+
+    public String input() {
+        return INPUT + project;
+    }
+
+    public String records() {
+        return RECORDS + project;
+    }
+
+    public String state() {
+        return PREFIX + "state:" + project;
+    }
+
+    /** A further room, of a project that has rules or corrections for the classes of its patterns. */
+    public String classes() {
+        return PREFIX + "classes:" + project;
+    }
+
+    /** It exists from the first snapshot of a request on. */
+    public String snapshots() {
+        return PREFIX + "snapshots:" + project;
+    }
+
+    /** It exists from the first ticket on. */
+    public String tickets() {
+        return PREFIX + "tickets:" + project;
+    }
+
+    /** It exists from the first analysis on, as does {@link #results}. */
+    public String analyses() {
+        return PREFIX + "analyses:" + project;
+    }
+
+    public String results() {
+        return PREFIX + "results:" + project;
+    }
+
+    /** @param level {@code open}, {@code minute}, {@code hour} or {@code day}; each room exists from its first window on */
+    public static String windows(String level, String project) {
+        return PREFIX + level + "-windows:" + project;
+    }
+
+    /** Creates the rooms, or changes how many records are kept; 0 is no limit. */
+    public void create(Duration age, long bytes) {
+        rooms.getOrCreate(state(), RoomSettings.unchanged().compactByKey(true));
+        rooms.getOrCreate(records(), RoomSettings.unchanged().keepFor(age).keepBytes(bytes));
+        if (rooms.getOrCreate(input())) {
+            // The rooms start at a stream id of this moment, so they refuse a worker of an earlier project with this
+            // id. The trim removes what such a worker has written since they were created.
+            String start = "*";
+            for (String room : List.of(input(), records(), state())) {
+                NewEvent<byte[]> mark =
+                        NewEvent.of(SnakeCaseJson.write(ProjectCheckpoint.NONE)).streamId(start);
+                PublishedEvent published = rooms.publish(room, mark);
+                var _ = rooms.trim(room, new Trim.BeforeOffset(published.offset()));
+                // Not by the trim, which a reader from offset 0 would see as a gap.
+                rooms.remove(room, published.offset());
+                start = published.streamId();
+            }
+        }
+    }
+
+    /** Deletes those rooms that exist. */
+    public void delete() {
+        for (String room : List.of(
+                input(),
+                records(),
+                state(),
+                analyses(),
+                results(),
+                tickets(),
+                classes(),
+                snapshots(),
+                REQUESTS + project)) {
+            unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(room));
+        }
+        for (String level : List.of("open", "minute", "hour", "day")) {
+            unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(windows(level, project)));
+        }
+    }
+
+    /** Makes calls for which one error means that there is nothing to do. Returns false after that error. */
+    public static boolean unless(ErrorCode harmless, Runnable calls) {
+        try {
+            calls.run();
+            return true;
+        } catch (SynapClientException failed) {
+            if (!failed.is(harmless)) {
+                throw failed;
+            }
+            return false;
+        }
+    }
+
+    /** When the lines of an event of the input or of the records were received. */
+    public static long receivedMillis(RoomEvent<byte[]> event) {
+        String received = event.fields().get(LogRecord.RECEIVED);
+        return received == null
+                ? Long.parseLong(event.streamId(), 0, event.streamId().indexOf('-'), 10)
+                : Long.parseLong(received);
+    }
+
+    public static boolean isBefore(String streamId, String other) {
+        int byTime = Long.compare(part(streamId, 0), part(other, 0));
+        return byTime == 0 ? part(streamId, 1) < part(other, 1) : byTime < 0;
+    }
+
+    /** The time (0) or the sequence number (1) of a stream id. */
+    public static long part(String streamId, int index) {
+        return Long.parseLong(streamId.split("-", -1)[index]);
+    }
+
+    /**
+     * Appends events to the input, all or none, and returns the offset of the last one.
+     *
+     * @param durable whether to return only when they and all earlier events are on disk
+     */
+    public long append(List<NewEvent<byte[]>> events, boolean durable) {
+        SynapClient writer = durable ? client.durable(Durability.DISK) : client;
+        long offset = writer.rooms(Codec.bytes())
+                .blocking()
+                .publishAll(input(), events)
+                .getLast()
+                .offset();
+        // Workers also look for input regularly, so this message may be lost.
+        var _ = client.pubsub().publish(CHANNEL, project);
+        return offset;
+    }
+
+    /**
+     * Appends an event for the worker, and waits until that has applied it.
+     *
+     * @return false if it is not applied within this time; it will be applied later
+     * @throws SynapException if the worker has refused it
+     */
+    public boolean control(WorkerControlEvent kind, byte[] data, Duration wait) {
+        return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), true), wait);
+    }
+
+    /** As {@link #control}, for an event that is in the input already. */
+    public boolean awaitCommit(long offset, Duration wait) {
+        ProjectCheckpoint checkpoint = awaitCheckpoint(each -> each.inputOffset() > offset, wait);
+        ProjectCheckpoint.Refusal refusal = checkpoint.refusals().get(offset);
+        if (refusal != null) {
+            throw new SynapException(ErrorCode.valueOf(refusal.code()), refusal.message());
+        }
+        return checkpoint.inputOffset() > offset;
+    }
+
+    /** Returns the checkpoint as soon as it is as wanted, or as it is after this time. */
+    public ProjectCheckpoint awaitCheckpoint(Predicate<ProjectCheckpoint> wanted, Duration wait) {
+        long deadline = System.nanoTime() + wait.toNanos();
+        while (true) {
+            long next = rooms.info(state()).nextOffset();
+            ProjectCheckpoint checkpoint = checkpoint();
+            Duration left = Duration.ofMillis((deadline - System.nanoTime()) / 1_000_000);
+            if (wanted.test(checkpoint) || !left.isPositive()) {
+                return checkpoint;
+            }
+            var _ = rooms.read(
+                    state(), ReadOptions.from(From.offset(next)).limit(1).waitFor(left));
+        }
+    }
+
+    /** The input that is not committed: its events and their compressed bytes. */
+    public RoomInfo backlog() {
+        return rooms.info(input());
+    }
+
+    public ProjectCheckpoint checkpoint() {
+        return checkpointEvent()
+                .map(event -> SnakeCaseJson.read(event.value(), ProjectCheckpoint.class))
+                .orElse(ProjectCheckpoint.NONE);
+    }
+
+    /** A read finds its start first. If the checkpoint there is replaced then, the next one follows after its patterns. */
+    private Optional<RoomEvent<byte[]>> checkpointEvent() {
+        return checkpointFrom(From.last()).or(() -> checkpointFrom(From.first()));
+    }
+
+    private Optional<RoomEvent<byte[]>> checkpointFrom(From from) {
+        return events(state(), from)
+                .filter(event -> event.type().orElse("").equals(CHECKPOINT))
+                .findFirst();
+    }
+
+    /**
+     * The stored patterns; the key of each event is the id. A pattern that changes during the reading can appear again
+     * later, and then that form counts.
+     */
+    public Stream<RoomEvent<byte[]>> patterns() {
+        return patterns(From.first());
+    }
+
+    /** Those of them that are among the latest events of the state. */
+    public Stream<RoomEvent<byte[]>> latestPatterns(int events) {
+        return patterns(From.offset(Math.max(0, rooms.info(state()).nextOffset() - events)));
+    }
+
+    /** The states of the sources and files that have delivered something, by id. */
+    public Map<String, LogSourceProgress> sources() {
+        Map<String, LogSourceProgress> all = new LinkedHashMap<>();
+        Set<Long> tried = new HashSet<>();
+        // An event is missing if a later checkpoint has replaced it. That one tells where it is.
+        for (boolean isMissing = true; isMissing; ) {
+            isMissing = false;
+            for (long offset : sourceOffsets()) {
+                if (tried.add(offset)) {
+                    isMissing |= !unless(ErrorCode.EVENT_NOT_FOUND, () -> {
+                        LogSourceProgress found =
+                                SnakeCaseJson.read(rooms.get(state(), offset).value(), LogSourceProgress.class);
+                        all.put(found.source(), found.withoutParsers());
+                    });
+                }
+            }
+        }
+        return all;
+    }
+
+    private List<Long> sourceOffsets() {
+        List<Long> offsets = new ArrayList<>();
+        checkpointEvent().ifPresent(event -> {
+            ProjectCheckpoint last = SnakeCaseJson.read(event.value(), ProjectCheckpoint.class);
+            // The active ones first, because they are replaced soon.
+            LongStream.range(event.offset() - last.changedSources(), event.offset())
+                    .forEach(offsets::add);
+            offsets.addAll(last.earlierSources());
+        });
+        return offsets;
+    }
+
+    /** Where a source continues: the position of its last batch; empty if it has none. */
+    public String position(String source) {
+        // The input first: what leaves it meanwhile is in the state then.
+        List<String> waiting = new ArrayList<>();
+        events(input(), From.first())
+                .filter(event -> RawLineBatch.sourceOf(event).equals(source))
+                .map(RawLineBatch::positionOf)
+                .filter(Objects::nonNull)
+                .forEach(waiting::add);
+        return waiting.isEmpty()
+                ? sources().getOrDefault(source, LogSourceProgress.none(source)).position()
+                : waiting.getLast();
+    }
+
+    private Stream<RoomEvent<byte[]>> patterns(From from) {
+        ProjectCheckpoint last = checkpoint();
+        return events(state(), from)
+                .filter(event -> event.type().orElse("").equals(PATTERN) && !last.isObsolete(event.offset()));
+    }
+
+    /** The events of a room from a position to its end, read page by page. */
+    public Stream<RoomEvent<byte[]>> events(String room, From from) {
+        return events(rooms, room, from);
+    }
+
+    public static Stream<RoomEvent<byte[]>> events(BlockingRooms<byte[]> rooms, String room, From from) {
+        return events(rooms, room, from, PAGE_EVENTS);
+    }
+
+    /** @param limit the events of a page, which is on the heap as a whole */
+    public static Stream<RoomEvent<byte[]>> events(BlockingRooms<byte[]> rooms, String room, From from, int limit) {
+        return Stream.iterate(
+                        Optional.of(rooms.read(room, ReadOptions.from(from).limit(limit))),
+                        Optional::isPresent,
+                        before -> before.filter(EventPage::more).map(page -> after(rooms, room, page, limit)))
+                .flatMap(page -> page.orElseThrow().events().stream());
+    }
+
+    private static EventPage<byte[]> after(
+            BlockingRooms<byte[]> rooms, String room, EventPage<byte[]> page, int limit) {
+        return rooms.read(
+                room,
+                ReadOptions.from(From.offset(page.nextOffset().orElseThrow())).limit(limit));
+    }
+}

@@ -1,0 +1,132 @@
+package io.synap.logs.store;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomEvent;
+import java.io.IOException;
+import java.time.ZoneId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An event in the input of a project: lines of one source. Immutable.
+ *
+ * @param zone of times that have none
+ * @param position where the source continues after these lines, such as an offset in a file; empty if it has none
+ * @param last whether the source has ended, so that its results should be stored at once
+ * @param fromFile whether the lines are from a file, where old times are normal
+ * @param problems how many lines had each {@link IngestProblem} since the batch before
+ */
+public record RawLineBatch(
+        String source,
+        ZoneId zone,
+        String position,
+        boolean last,
+        boolean fromFile,
+        Map<IngestProblem, Long> problems,
+        List<RawLogLine> lines) {
+    /** The type of the event. */
+    public static final String TYPE = "lines";
+
+    /** Each line can change a pattern, and the changed patterns are stored with one command. */
+    public static final int LINES_MAX = 500;
+
+    /** The lines and records of a batch must fit into an event also if they cannot be compressed. */
+    public static final int CHARS_MAX = 96 << 10;
+
+    /** From this share of a full batch on, it ends before the next entry, so that a stack trace stays together. */
+    private static final double NEARLY_FULL = 0.6;
+
+    /**
+     * Whether a batch of this size ends before the next line.
+     *
+     * @param continues whether that line continues an entry
+     */
+    public static boolean isFull(int lines, long chars, boolean continues) {
+        return Math.max((double) lines / LINES_MAX, (double) chars / CHARS_MAX) >= (continues ? 1 : NEARLY_FULL);
+    }
+
+    public NewEvent<byte[]> toEvent() {
+        NewEvent<byte[]> event = NewEvent.of(CompressedJsonLines.write(lines, RawLineBatch::write))
+                .type(TYPE)
+                .source(source)
+                .field("zone", zone.getId());
+        event = position.isEmpty() ? event : event.field("position", position);
+        event = last ? event.field("last", "true") : event;
+        event = fromFile ? event.field("from_file", "true") : event;
+        for (Map.Entry<IngestProblem, Long> each : problems.entrySet()) {
+            event = event.field(each.getKey().text(), each.getValue().toString());
+        }
+        return event;
+    }
+
+    /** @throws RuntimeException if the event is no batch */
+    public static RawLineBatch of(RoomEvent<byte[]> event) {
+        Map<String, String> fields = event.fields();
+        Map<IngestProblem, Long> problems = new LinkedHashMap<>();
+        for (IngestProblem each : IngestProblem.values()) {
+            String count = fields.get(each.text());
+            if (count != null) {
+                problems.put(each, Long.valueOf(count));
+            }
+        }
+        return new RawLineBatch(
+                sourceOf(event),
+                ZoneId.of(fields.getOrDefault("zone", "Z")),
+                fields.getOrDefault("position", ""),
+                fields.containsKey("last"),
+                fields.containsKey("from_file"),
+                problems,
+                CompressedJsonLines.read(event.value(), RawLineBatch::read));
+    }
+
+    /** The source of an event of the input or of the records. */
+    public static String sourceOf(RoomEvent<byte[]> event) {
+        return event.metadata().getOrDefault("source", "");
+    }
+
+    static @Nullable String positionOf(RoomEvent<byte[]> event) {
+        return event.fields().get("position");
+    }
+
+    private static void write(RawLogLine line, JsonLineWriter json) {
+        if (line.timeNanos() == 0
+                && !line.whole()
+                && line.stream().isEmpty()
+                && line.attributes().isEmpty()) {
+            json.text(line.text());
+            return;
+        }
+        json.raw("{\"text\":").text(line.text()).textIfAny(",\"stream\":", line.stream());
+        json.raw(",\"time_ns\":").number(line.timeNanos()).raw(line.whole() ? ",\"whole\":true" : "");
+        json.raw(",\"attributes\":{").members(line.attributes()).raw("}}");
+    }
+
+    private static RawLogLine read(JsonParser json) throws IOException {
+        if (!json.isExpectedStartObjectToken()) {
+            return RawLogLine.of(json.getText());
+        }
+        String text = "";
+        String stream = "";
+        long timeNanos = 0;
+        boolean whole = false;
+        Map<String, String> attributes = Map.of();
+        while (json.nextToken() == JsonToken.FIELD_NAME) {
+            String name = json.currentName();
+            json.nextToken();
+            switch (name) {
+                case "text" -> text = json.getText();
+                case "stream" -> stream = json.getText();
+                case "time_ns" -> timeNanos = json.getLongValue();
+                case "whole" -> whole = json.getBooleanValue();
+                case "attributes" -> attributes = CompressedJsonLines.readMembers(json);
+                default -> json.skipChildren();
+            }
+        }
+        return new RawLogLine(text, stream, timeNanos, attributes, whole);
+    }
+}

@@ -1,0 +1,127 @@
+package io.synap.logs.analysis.correlation;
+
+import static io.synap.logs.analysis.anomaly.SyntheticLog.HOUR;
+import static io.synap.logs.analysis.anomaly.SyntheticLog.MINUTE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.logs.analysis.anomaly.SyntheticLog;
+import java.util.HashSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class ClockSkewEstimatorTest {
+    private final SyntheticLog log = new SyntheticLog(7);
+
+    private static ClockSkew skew(SyntheticLog log, String source) {
+        ClockSkewEstimator clocks = new ClockSkewEstimator("", new HashSet<>());
+        log.records.forEach(clocks::add);
+        return clocks.estimate("app", 10 * MINUTE, share -> true).stream()
+                .filter(each -> each.origin.source().equals(source))
+                .findFirst()
+                .orElseThrow()
+                .skew;
+    }
+
+    private void add(String source, long millis, String message) {
+        log.source = source;
+        log.add(millis, message);
+    }
+
+    private void assertSkew(String source, long planted, String method, long uncertaintyMax) {
+        ClockSkew skew = skew(log, source);
+        assertThat(skew.method()).isEqualTo(method);
+        assertThat(Math.abs(skew.offset() - planted)).as("%s", skew).isLessThanOrEqualTo(skew.uncertainty());
+        assertThat(skew.uncertainty()).isLessThanOrEqualTo(uncertaintyMax);
+    }
+
+    @Test
+    void tracesShowASkewOfHoursAlsoWhenOnlySomeAreKept() {
+        log.at(0, HOUR, 6000, time -> 1, time -> {
+            log.trace = "trace" + time;
+            add("app", time, "calling");
+            add("db", time + 2 + log.random.nextInt(10) - 2 * HOUR, "query");
+            add("app", time + 20 + log.random.nextInt(20), "answered");
+        });
+
+        assertSkew("db", -2 * HOUR, "shared_ids", 30);
+    }
+
+    @Test
+    void idsInTheTextLinkASourceThroughAnother() {
+        log.at(0, HOUR, 50, time -> 1, time -> {
+            add("app", time, "sent request_id=a" + time);
+            add("queue", time + 4000, "got requestId: a" + time);
+            add("queue", time + 4000, "passed on req-id=b" + time);
+            add("mail", time - 1500, "sent req-id=b" + time);
+        });
+
+        assertSkew("mail", -1500, "shared_ids", 5);
+    }
+
+    @Test
+    void sharedEventsShowASkewAmongOtherLines() {
+        log.usual(3 * HOUR, 1000, time -> 1).source = "db";
+        log.usual(3 * HOUR, 1000, time -> 1).at(0, 3 * HOUR, 8, time -> 1, time -> {
+            add("app", time, "failed to connect");
+            add("db", time + 83_000 + log.random.nextInt(60), "failed to accept");
+        });
+
+        assertSkew("db", 83_000, "cross_correlation", 600);
+    }
+
+    @Test
+    void timesInWholeSecondsAreEnough() {
+        log.at(0, 3 * HOUR, 60, time -> 1, time -> {
+            add("app", time / 1000 * 1000, "sent");
+            add("db", (time - 41_400) / 1000 * 1000, "got");
+        });
+
+        assertSkew("db", -41_400, "cross_correlation", 3000);
+    }
+
+    @Test
+    void unrelatedLogsHaveNoSkew() {
+        assertNoSkew(1);
+    }
+
+    @Test
+    @Tag("nightly")
+    void unrelatedLogsHaveNoSkewWithThirtySeeds() {
+        assertNoSkew(30);
+    }
+
+    private void assertNoSkew(int logs) {
+        SyntheticLog.seeds(logs).forEach(seed -> {
+            SyntheticLog made = new SyntheticLog(seed);
+            made.usual(3 * HOUR, 1000, time -> time / HOUR == 1 ? 1 : 0.1).source = "db";
+            made.usual(3 * HOUR, 1000, time -> time / HOUR == 1 ? 1 : 0.1);
+
+            assertThat(skew(made, "db")).as("seed %d", seed).isEqualTo(ClockSkew.NONE);
+        });
+    }
+
+    private void addTimers() {
+        for (long time = 0; time < 3 * HOUR; time += MINUTE) {
+            add("app", time + log.random.nextInt(20), "tick");
+            add("db", time + 7000 + log.random.nextInt(20), "tock");
+        }
+    }
+
+    @Test
+    void timersHaveNoSkew() {
+        addTimers();
+
+        assertThat(skew(log, "db")).isEqualTo(ClockSkew.NONE);
+    }
+
+    @Test
+    void newPatternsShowASkewAmongTimers() {
+        addTimers();
+        log.at(0, 3 * HOUR, 5, time -> 1, time -> {
+            add("app", time, "phase " + time);
+            add("db", time + 17_250, "step " + time);
+        });
+
+        assertSkew("db", 17_250, "cross_correlation", 100);
+    }
+}

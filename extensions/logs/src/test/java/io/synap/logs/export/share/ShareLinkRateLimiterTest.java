@@ -1,0 +1,61 @@
+package io.synap.logs.export.share;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import org.junit.jupiter.api.Test;
+
+class ShareLinkRateLimiterTest {
+    private final Clock clock = Clock.fixed(Instant.parse("2030-01-01T00:00:00Z"), ZoneOffset.UTC);
+    private final ShareLinkRateLimiter guard = new ShareLinkRateLimiter(clock);
+
+    private static ShareLink link(String id, String tokenHash) {
+        return new ShareLink(id, "shop", "", "", tokenHash, "", true, "", 0, 0, 0, 0, 0, 0);
+    }
+
+    @Test
+    void guessersFromManyAddressesStopOnlyNewVisitorsOfThatLink() {
+        ShareLink link = link("a", "");
+        assertThat(guard.tryPassword("reader", link, () -> true)).isTrue();
+        for (int i = 0; i < 50; i++) {
+            assertThat(guard.tryPassword("guesser " + i, link, () -> false)).isFalse();
+        }
+
+        assertThatThrownBy(() -> guard.tryPassword("another", link, () -> true)).hasMessageContaining("for this link");
+        assertThat(guard.tryPassword("reader", link, () -> true)).isTrue();
+        assertThat(guard.tryPassword("another", link("b", ""), () -> true)).isTrue();
+    }
+
+    @Test
+    void rightPasswordsAreNotCounted() {
+        for (int i = 0; i < 100; i++) {
+            assertThat(guard.tryPassword("reader", link("a", ""), () -> true)).isTrue();
+            assertThat(guard.tryPassword("reader " + i, link("a", ""), () -> true))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void aTokenMustMatchTheWholeHashAndNotOnlyTheId() {
+        ShareLinkToken token = ShareLinkToken.random();
+
+        assertThat(token.opens(link(token.id(), token.hash()))).isTrue();
+        assertThat(token.opens(link(token.id(), token.id() + "0".repeat(48)))).isFalse();
+    }
+
+    @Test
+    void bucketsForgetTheKeysThatWereNotUsedForLongest() {
+        KeyedTokenBuckets buckets = new KeyedTokenBuckets(clock, 1, Duration.ofSeconds(1));
+        for (int i = 0; i < KeyedTokenBuckets.KEYS_MAX; i++) {
+            buckets.take("guesser");
+            buckets.take("once " + i);
+        }
+
+        assertThat(buckets.knows("once 0")).isFalse();
+        assertThat(buckets.take("guesser")).isEqualTo(1000);
+    }
+}

@@ -1,0 +1,112 @@
+package io.synap.logs.ingest.shipper;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.zip.GZIPOutputStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+
+class CompressedRequestBodyTest {
+    private static final int BYTES_MAX = 1000;
+
+    private final List<Long> taken = new ArrayList<>();
+
+    static byte[] gzip(byte[] plain) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (OutputStream out = new GZIPOutputStream(bytes)) {
+            out.write(plain);
+        }
+        return bytes.toByteArray();
+    }
+
+    static void assertRefused(ErrorCode code, ThrowingCallable call) {
+        assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        SynapException.class,
+                        failed -> assertThat(failed.code()).isEqualTo(code));
+    }
+
+    private CompressedRequestBody payload(byte[] sent, String encoding) {
+        return new CompressedRequestBody(sent, encoding, BYTES_MAX, taken::add);
+    }
+
+    private String snappy(String hex) {
+        byte[] block = HexFormat.of().parseHex(hex.replace(" ", ""));
+        return new String(SnappyDecompressor.decompress(block, payload(block, "snappy")), UTF_8);
+    }
+
+    @Test
+    void bodyThatExpandsTooFarTakesNoHeap() throws IOException {
+        assertRefused(ErrorCode.BODY_TOO_LARGE, () -> payload(gzip(new byte[BYTES_MAX + 1]), "gzip"));
+        assertRefused(ErrorCode.BODY_TOO_LARGE, () -> snappy("ffffffff0f 0061"));
+        assertRefused(ErrorCode.MALFORMED, () -> snappy("e807 0061"));
+        assertThat(taken).isEmpty();
+
+        assertThat(payload(gzip(new byte[BYTES_MAX]), "").bytes()).hasSize(BYTES_MAX);
+        assertThat(taken).containsExactly((long) BYTES_MAX);
+    }
+
+    @Test
+    void damagedAndUnknownCompressionsAreRefused() throws IOException {
+        byte[] whole = gzip("a line".getBytes(UTF_8));
+
+        assertRefused(ErrorCode.MALFORMED, () -> payload(Arrays.copyOf(whole, whole.length - 3), "gzip"));
+        assertRefused(ErrorCode.MALFORMED, () -> payload(gzip(whole), "gzip"));
+        assertRefused(ErrorCode.MALFORMED, () -> payload("plain".getBytes(UTF_8), "gzip"));
+        assertRefused(ErrorCode.UNSUPPORTED_MEDIA_TYPE, () -> payload(whole, "zstd"));
+    }
+
+    @Test
+    void snappyHasLiteralsAndThreeKindsOfCopies() {
+        assertThat(snappy("0b 046162 0502 060700 0702000000")).isEqualTo("abababaabab");
+        assertThat(snappy("3d f0 3c" + "78".repeat(61))).isEqualTo("x".repeat(61));
+    }
+
+    @Test
+    void snappyThatLeavesItsArraysIsRefused() {
+        for (String each :
+                List.of("", "80", "02 0061", "01 046162", "02 0461", "05 0061 0102", "05 0061 0100", "02 0061 0101")) {
+            assertRefused(ErrorCode.MALFORMED, () -> snappy(each));
+        }
+    }
+
+    @Test
+    void requestsShareOneBudgetAndGiveItBack() {
+        IngestHeapBudget budget = new IngestHeapBudget(100);
+        IngestHeapBudget.Reservation first = budget.share(new FakeRequestHeap(100));
+        IngestHeapBudget.Reservation second = budget.share(new FakeRequestHeap(100));
+        first.take(60);
+        second.take(30);
+
+        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> second.take(11));
+        first.take(40);
+        second.take(1);
+        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> second.take(1));
+        assertRefused(ErrorCode.BODY_TOO_LARGE, () -> first.take(1));
+        first.close();
+        second.take(100);
+    }
+
+    @Test
+    void largeRequestsAlsoNeedTheHeapOfTheServer() {
+        IngestHeapBudget budget = new IngestHeapBudget(100);
+        FakeRequestHeap server = new FakeRequestHeap(50);
+        IngestHeapBudget.Reservation share = budget.share(server);
+        share.take(50);
+        budget.share(server).take(1);
+
+        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> share.take(1));
+        budget.share(server).take(50);
+    }
+}

@@ -1,0 +1,119 @@
+package io.synap.logs.ingest.source;
+
+import io.synap.logs.parse.RawLogLine;
+import io.synap.extension.settings.AiSettings;
+import io.synap.logs.store.AnalysisSettings;
+import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.logs.store.IndexSettings;
+import io.synap.logs.store.IngestProblem;
+import io.synap.jobs.JobSettings;
+import io.synap.extension.settings.LinkSettings;
+import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.alerting.notification.NotificationSettings;
+import io.synap.extension.redaction.RedactionSettings;
+import io.synap.monitoring.replay.ReplaySettings;
+import io.synap.logs.store.SemanticSearchSettings;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Stores the commits of one source, and lets them fail. */
+final class FakeLogSourceSink implements LogSourceSink {
+    enum Failure {
+        NONE,
+        BEFORE_STORING,
+        AFTER_STORING
+    }
+
+    final List<String> texts = new ArrayList<>();
+    final Map<IngestProblem, Long> problems = new EnumMap<>(IngestProblem.class);
+    Failure next = Failure.NONE;
+    boolean backlogFull;
+    private String position = "";
+
+    static LogSourceAllowlist allowing(List<Path> folders, List<String> hosts) {
+        return new LogSourceAllowlist(new LogAnalysisSettings(
+                0,
+                new SemanticSearchSettings("", 0, 0),
+                RedactionSettings.DEFAULT,
+                NotificationSettings.NONE,
+                AiSettings.NONE,
+                0,
+                0,
+                new IndexSettings(Optional.empty(), 0, Duration.ZERO),
+                Duration.ZERO,
+                0,
+                0,
+                0,
+                0,
+                new AnalysisSettings(0, 0),
+                new LinkSettings("", false, Duration.ZERO),
+                "",
+                "",
+                "127.0.0.1",
+                List.of(),
+                folders,
+                Map.of(),
+                hosts,
+                ApiMonitorSettings.NONE,
+                ReplaySettings.NONE,
+                JobSettings.NONE));
+    }
+
+    @Override
+    public String position() {
+        return position;
+    }
+
+    @Override
+    public Lines lines() {
+        return new Lines() {
+            private final List<String> added = new ArrayList<>();
+            private final Map<IngestProblem, Long> counted = new EnumMap<>(IngestProblem.class);
+            private String after = "";
+
+            @Override
+            public void add(RawLogLine line) {
+                added.add(line.text());
+            }
+
+            @Override
+            public void count(IngestProblem problem, long lines) {
+                if (lines > 0) {
+                    counted.merge(problem, lines, Long::sum);
+                }
+            }
+
+            @Override
+            public boolean isBacklogFull() {
+                return backlogFull;
+            }
+
+            @Override
+            public void commit(String at) {
+                after = at;
+                commitAgain();
+            }
+
+            @Override
+            public void commitAgain() {
+                Failure failure = next;
+                next = Failure.NONE;
+                if (failure != Failure.BEFORE_STORING) {
+                    texts.addAll(added);
+                    counted.forEach((problem, lines) -> problems.merge(problem, lines, Long::sum));
+                    position = after;
+                }
+                if (failure != Failure.NONE) {
+                    throw new SynapException(ErrorCode.DURABILITY_UNKNOWN);
+                }
+            }
+        };
+    }
+}

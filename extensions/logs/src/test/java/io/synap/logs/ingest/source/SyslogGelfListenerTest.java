@@ -1,0 +1,161 @@
+package io.synap.logs.ingest.source;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.IngestProblem;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.protocol.error.SynapException;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The way of a message from its bytes to its commit. */
+class SyslogGelfListenerTest {
+    private static final InetAddress SENDER = InetAddress.ofLiteral("192.0.2.1");
+
+    private final SourceHeapBudget memory = new SourceHeapBudget();
+    private final FakeLogSourceSink project = new FakeLogSourceSink();
+    private final PendingLineBuffer outbox = new PendingLineBuffer(project, memory, new LogAnalysisCounters());
+    private final List<IngestProblem> problems = new ArrayList<>();
+    private final GelfChunkAssembler datagrams = new GelfChunkAssembler(memory, problems::add);
+
+    private List<String> frames(String text, int bytesEachRead) {
+        InputStream in = new ByteArrayInputStream(text.getBytes(UTF_8)) {
+            @Override
+            public synchronized int read(byte[] into, int offset, int length) {
+                return super.read(into, offset, Math.min(length, bytesEachRead));
+            }
+        };
+        List<String> messages = new ArrayList<>();
+        MessageFramer.read(
+                in,
+                MessageFramer.Framing.SYSLOG,
+                memory,
+                (bytes, length, cut) ->
+                        messages.add((length > 100 ? length + " bytes" : new String(bytes, 0, length, UTF_8))
+                                + (cut ? " cut" : "")));
+        return messages;
+    }
+
+    private static byte[] chunk(long id, int number, int count, String text) {
+        return ByteBuffer.allocate(12 + text.length())
+                .putShort((short) 0x1e0f)
+                .putLong(id)
+                .put((byte) number)
+                .put((byte) count)
+                .put(text.getBytes(UTF_8))
+                .array();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3, 1000})
+    void eachMessageHasItsOwnFraming(int bytesEachRead) {
+        assertThat(frames("<1>a\n6 <2>b\nc<3>d\0" + "404 not found\n12345678901 <4>e\n<5>last", bytesEachRead))
+                .containsExactly("<1>a", "<2>b\nc", "<3>d", "404 not found", "12345678901 <4>e", "<5>last");
+    }
+
+    @Test
+    void anIdleSourcePollsLessOftenUntilALineArrives() {
+        long idleMillis = 0;
+        for (int i = 0; i < 1_000; i++) {
+            idleMillis = outbox.deliver();
+        }
+        outbox.offer(SyslogGelfListener.syslog("<1>a"));
+
+        assertThat(List.of(idleMillis, outbox.deliver(), outbox.deliver())).containsExactly(200L, 40L, 41L);
+    }
+
+    @Test
+    void aLongMessageIsCutAndTheNextOneIsWhole() {
+        String large = "<1>" + "x".repeat(99_997);
+
+        assertThat(frames(large + "\n100000 " + large + "<2>a\n9 <3>b", 5000))
+                .containsExactly("65536 bytes cut", "65536 bytes cut", "<2>a", "<3>b cut");
+        assertThat(memory.unfinished.drainPermits()).isEqualTo(SourceHeapBudget.UNFINISHED_BYTES_MAX);
+        assertThat(frames(large + "\n<2>a", 1000)).containsExactly("4096 bytes cut", "<2>a");
+    }
+
+    @Test
+    void theEscapesOfRsyslogBecomeLinesAndHostAndProgramAreTheStream() {
+        RawLogLine line =
+                SyslogGelfListener.syslog("<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
+
+        assertThat(line.text()).endsWith("order #0123 failed\n\tat Shop.buy");
+        assertThat(line.stream()).isEqualTo("web1 shop");
+    }
+
+    @Test
+    void chunksAreJoinedInAnyOrderForEachSender() {
+        assertThat(datagrams.receive(SENDER, chunk(1, 1, 2, "b"), 0)).isNull();
+        assertThat(datagrams.receive(SENDER, chunk(1, 1, 2, "b"), 0)).isNull();
+        assertThat(datagrams.receive(InetAddress.ofLiteral("192.0.2.2"), chunk(1, 0, 2, "x"), 0))
+                .isNull();
+        assertThat(datagrams.receive(SENDER, chunk(1, 2, 2, "c"), 0)).isNull();
+        assertThat(datagrams.receive(SENDER, chunk(1, 0, 2, "a"), 0))
+                .asString(UTF_8)
+                .isEqualTo("ab");
+
+        datagrams.expire(GelfChunkAssembler.COMPLETE_NANOS);
+
+        assertThat(problems).containsExactly(IngestProblem.REJECTED, IngestProblem.DROPPED);
+        assertThat(memory.unfinished.availablePermits()).isEqualTo(SourceHeapBudget.UNFINISHED_BYTES_MAX);
+    }
+
+    @Test
+    void incompleteMessagesGiveWayToLaterOnes() {
+        for (int id = 0; id < 10_000; id++) {
+            assertThat(datagrams.receive(SENDER, chunk(id, 0, 2, "a"), 0)).isNull();
+        }
+
+        assertThat(problems).hasSizeGreaterThan(5000).containsOnly(IngestProblem.DROPPED);
+        assertThat(datagrams.receive(SENDER, chunk(9999, 1, 2, "b"), 0))
+                .asString(UTF_8)
+                .isEqualTo("ab");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BEFORE_STORING", "AFTER_STORING"})
+    void linesOfAFailedCommitAreStoredOnce(FakeLogSourceSink.Failure failure) {
+        outbox.put(RawLogLine.of("one"));
+        outbox.deliver();
+        outbox.put(RawLogLine.of("two"));
+        project.next = failure;
+        assertThatThrownBy(outbox::deliver).isInstanceOf(SynapException.class);
+        outbox.put(RawLogLine.of("three"));
+
+        outbox.deliver();
+
+        assertThat(project.texts).containsExactly("one", "two", "three");
+    }
+
+    @Test
+    void aFullOutboxDropsDatagramsAndHoldsUpConnectionsUntilItIsClosed() throws InterruptedException {
+        project.backlogFull = true;
+        RawLogLine large = RawLogLine.of("x".repeat(1 << 20));
+        for (int i = 0; i < 10; i++) {
+            outbox.offer(large);
+        }
+        Thread sender = Thread.ofPlatform().start(() -> outbox.put(RawLogLine.of("waits")));
+        outbox.deliver();
+        assertThat(sender.join(Duration.ofMillis(20))).isFalse();
+        assertThat(project.texts).isEmpty();
+
+        outbox.close(() -> assertThatCode(sender::join).doesNotThrowAnyException());
+
+        assertThat(project.texts).hasSize(9).endsWith("waits");
+        assertThat(project.problems).isEqualTo(Map.of(IngestProblem.DROPPED, 2L));
+    }
+}

@@ -1,0 +1,97 @@
+package io.synap.logs.ingest.upload;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.logs.parse.LogLineReader;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.Charset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Test;
+
+class UploadedLogTextTest {
+    private static List<String> lines(byte[] file) throws IOException {
+        try (UploadedLogText text = new UploadedLogText(new ByteArrayInputStream(file), 100_000)) {
+            LogLineReader reader = text.lines();
+            List<String> lines = new ArrayList<>();
+            for (String line = reader.next(); line != null; line = reader.next()) {
+                lines.add(line);
+            }
+            return lines;
+        }
+    }
+
+    private static byte[] gzip(byte[] content) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(bytes)) {
+            out.write(content);
+        }
+        return bytes.toByteArray();
+    }
+
+    @Test
+    void textIsAcceptedInEveryEncoding() throws IOException {
+        for (Charset each : List.of(UTF_8, ISO_8859_1, UTF_16, UTF_16LE, UTF_16BE)) {
+            byte[] file = "MZ grün\n\u001b[31mred\u001b[0m\n".getBytes(each);
+            assertThat(lines(file)).containsExactly("MZ grün", "red");
+            assertThat(lines(gzip(file))).containsExactly("MZ grün", "red");
+        }
+        assertThat(lines("ошибка диска\n".getBytes(UTF_16))).containsExactly("ошибка диска");
+    }
+
+    @Test
+    void zerosOfARotationOrACrashDoNotMakeALogBinary() throws IOException {
+        assertThat(lines(("\0".repeat(20_001) + "first\n").getBytes(UTF_8))).containsExactly("first");
+        assertThat(lines(("first\n" + "\0".repeat(3000) + "second\n").getBytes(UTF_8)))
+                .containsExactly("first", "second");
+    }
+
+    @Test
+    void otherContentIsRefusedByItsName() throws IOException {
+        byte[] random = new byte[4000];
+        new Random(1).nextBytes(random);
+        byte[] tar = ("app.log" + "\0".repeat(250) + "ustar\0" + "text\n".repeat(2000)).getBytes(UTF_8);
+        byte[] twice = gzip(gzip("text".getBytes(UTF_8)));
+
+        assertThatThrownBy(() -> lines(random)).hasMessageContaining("is binary");
+        assertThatThrownBy(() -> lines(new byte[8192])).hasMessageContaining("is binary");
+        assertThatThrownBy(() -> lines("%PDF-1.7\n".getBytes(UTF_8))).hasMessageContaining("a PDF document");
+        assertThatThrownBy(() -> lines(gzip(tar))).hasMessageContaining("a tar archive");
+        assertThatThrownBy(() -> lines(twice)).hasMessageContaining("more than once");
+        assertThatThrownBy(() -> lines(new byte[0])).hasMessageContaining("empty");
+    }
+
+    @Test
+    void fileThatExpandsEnormouslyIsRefusedBeforeTheLimit() throws IOException {
+        byte[] member = gzip(new byte[1 << 20]);
+        ByteArrayOutputStream bomb = new ByteArrayOutputStream();
+        for (int i = 0; i < 200; i++) {
+            bomb.write(member);
+        }
+
+        try (InputStream in = LimitedInputStream.gunzip(new ByteArrayInputStream(bomb.toByteArray()), 1 << 30)) {
+            assertThatThrownBy(() -> in.transferTo(OutputStream.nullOutputStream()))
+                    .hasMessageContaining("250 times");
+        }
+    }
+
+    @Test
+    void limitAppliesAfterDecompression() throws IOException {
+        assertThat(lines(gzip("line\n".repeat(20_000).getBytes(UTF_8)))).hasSize(20_000);
+        assertThatThrownBy(() -> lines(gzip("line\n".repeat(20_001).getBytes(UTF_8))))
+                .hasMessageContaining("logs.upload_bytes_max");
+        assertThatThrownBy(() -> lines(gzip(new byte[200_000]))).hasMessageContaining("logs.upload_bytes_max");
+    }
+}

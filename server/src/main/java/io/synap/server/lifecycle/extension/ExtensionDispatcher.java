@@ -1,0 +1,209 @@
+package io.synap.server.lifecycle.extension;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.FieldSchema;
+import io.synap.server.core.command.LogCommandCatalogue;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.OperationRequester;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Validates log analysis commands on one event loop, and submits them to the {@link ExtensionHost}. Confined to that loop.
+ */
+public final class ExtensionDispatcher {
+    private static final String PROJECT = "project";
+    private static final int JSON_NODE_BYTES = 64;
+
+    private final ExtensionHost service;
+    private final CompletionPublisher.Reports reports;
+    private final ShardAccessor access;
+    private final CommandLimits limits;
+    private final PerConnectionSequencer order = new PerConnectionSequencer();
+
+    /** What a request brings beside its arguments. The body is opened when the request is accepted. */
+    public record Content(Map<String, String> headers, Supplier<InputStream> body) {
+        static final Content NONE = new Content(Map.of(), InputStream::nullInputStream);
+    }
+
+    /** Adds the named commands to the registry. */
+    public ExtensionDispatcher(
+            ExtensionHost service,
+            CompletionPublisher.Reports reports,
+            ShardAccessor access,
+            CommandLimits limits,
+            CommandRegistry commands) {
+        this.service = service;
+        this.reports = reports;
+        this.access = access;
+        this.limits = limits;
+        for (LogCommand command : LogCommandCatalogue.DECLARED) {
+            if (command.isNamed()) {
+                commands.add(command.name(), call -> byName(command, call));
+            }
+        }
+    }
+
+    private void byName(LogCommand command, CommandCall call) {
+        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
+        copy(call.payload(), CommandCatalogue.get(command.name()).takes(), arguments);
+        if (call.out().isBinary()) {
+            Function<ExtensionReply, Object> plain =
+                    reply -> SnakeCaseJson.MAPPER.convertValue(json(reply), Object.class);
+            execute(
+                    command,
+                    call,
+                    arguments,
+                    Content.NONE,
+                    plain,
+                    value -> call.out().any(value));
+        } else {
+            execute(
+                    command,
+                    call,
+                    arguments,
+                    Content.NONE,
+                    this::text,
+                    json -> call.out().verbatim(json));
+        }
+    }
+
+    /** Copies the fields that a command takes. */
+    public static void copy(JsonObjectReader given, FieldSchema takes, ObjectNode arguments) {
+        for (String name : given.names()) {
+            if (takes.knows(name)) {
+                JsonNode value = given.any(name);
+                arguments.set(name, value.isBinary() ? arguments.textNode(given.text(name)) : value);
+            }
+        }
+    }
+
+    private static JsonNode json(ExtensionReply reply) {
+        return switch (reply) {
+            case ExtensionReply.Value value -> value.json();
+            case ExtensionReply.Bytes _, ExtensionReply.Stream _ ->
+                throw new IllegalStateException("a named command must answer with JSON");
+        };
+    }
+
+    /**
+     * A reply as JSON text. From any thread.
+     *
+     * @throws SynapException REPLY_TOO_LARGE
+     */
+    public byte[] text(ExtensionReply reply) {
+        byte[] text = SnakeCaseJson.write(json(reply));
+        if (text.length > limits.replyBytesMax()) {
+            throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
+        }
+        return text;
+    }
+
+    /**
+     * Executes a command and answers when its handler has ended.
+     *
+     * @param encode runs on the thread of the handler
+     * @param answer runs on the event loop
+     */
+    public <T> void execute(
+            LogCommand command,
+            CommandCall call,
+            ObjectNode arguments,
+            Content content,
+            Function<ExtensionReply, T> encode,
+            Consumer<T> answer) {
+        service.ensureEnabled();
+        ExtensionCaller caller = caller(command, call, arguments);
+        access.ensureServed(1L << ExtensionHost.SHARD);
+        InputStream body = content.body().get();
+        RequestHeapReservation heap = service.newHeap();
+        // A WebSocket has flow control, and runs one command at a time.
+        if (command.right() == ProjectPermission.WRITE && !call.isLive()) {
+            heap.admit(heapBytes(arguments) + (body instanceof ByteArrayInputStream whole ? whole.available() : 0));
+        }
+        ExtensionRequest request = new ExtensionRequest(arguments, content.headers(), body, caller, heap);
+        CompletableFuture<T> handled = inTurn(command, call, () -> service.execute(command, request, encode));
+        var _ = handled.whenComplete((_, _) -> heap.close());
+        call.await(handled, result -> {
+            if (command.right() != ProjectPermission.READ) {
+                access.adoptWrites(ExtensionHost.SHARD);
+            }
+            answer.accept(result);
+        });
+        if (command.isLong() || command.has(LogCommand.Trait.PUBLIC)) {
+            call.onDisconnect(() -> caller.gone().set(true));
+        }
+    }
+
+    /** An estimate, with the text from which the JSON was parsed. */
+    private static long heapBytes(JsonNode json) {
+        long bytes = JSON_NODE_BYTES + (json.isTextual() ? 2L * json.textValue().length() : 0);
+        for (JsonNode child : json) {
+            bytes += heapBytes(child);
+        }
+        return bytes;
+    }
+
+    /** Whether a project waits for the threads of this command and has none of them. From any thread. */
+    public boolean isStarving(LogCommand command) {
+        return service.isStarving(command);
+    }
+
+    /** A long command waits for the earlier ones of its connection, but the later ones do not wait for it. */
+    private <T> CompletableFuture<T> inTurn(
+            LogCommand command, CommandCall call, Supplier<CompletableFuture<T>> handler) {
+        if (!call.isLive()) {
+            return handler.get();
+        }
+        return command.isLong()
+                ? order.after(call.clientId(), () -> CompletableFuture.completedFuture(true))
+                        .thenCompose(_ -> handler.get())
+                : order.after(call.clientId(), handler);
+    }
+
+    /** Checks the right on the project, if the request names one. */
+    private ExtensionCaller caller(LogCommand command, CommandCall call, ObjectNode arguments) {
+        JsonNode project = arguments.path(PROJECT);
+        if (arguments.hasNonNull(PROJECT) && !project.isTextual()) {
+            throw JsonObjectReader.invalid("field 'project' must be a string");
+        }
+        boolean isPublic = command.has(LogCommand.Trait.PUBLIC);
+        // An export only reads, but its end is reported.
+        boolean reportsEnd = command.right() != ProjectPermission.READ || command.has(LogCommand.Trait.STREAMS);
+        OperationRequester by = reportsEnd && !isPublic ? call.checkedRequester() : OperationRequester.NOBODY;
+        ExtensionCaller caller = new ExtensionCaller(
+                call.identity(),
+                call.clientAddress(),
+                by,
+                project.asText(""),
+                reports,
+                service.audit(),
+                access,
+                new AtomicBoolean());
+        if (project.isTextual() && !isPublic && !command.has(LogCommand.Trait.ADMINISTERS)) {
+            caller.require(command.right(), project.textValue());
+        }
+        return caller;
+    }
+}

@@ -1,0 +1,341 @@
+package io.synap.server.lifecycle.extension;
+
+import io.synap.logs.LogAnalysis;
+import io.synap.extension.metrics.ServerMetricSource;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.jobs.JobService;
+import io.synap.extension.http.OutboundTransport;
+import io.synap.logs.analysis.report.AnalysisCommands;
+import io.synap.logs.analysis.report.AnalysisId;
+import io.synap.logs.analysis.report.AnalysisStatusEvent;
+import io.synap.logs.export.share.ShareLinkCommands;
+import io.synap.logs.export.share.SharePasswordHasher;
+import io.synap.logs.ingest.source.LogSourceNetwork;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.query.tail.LiveTailService;
+import io.synap.monitoring.window.RequestMetricCommands;
+import io.synap.client.SynapClient;
+import io.synap.engine.Shard;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.LogsMemoryBudget;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.security.AuditLog;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.completion.CompletionPublisher;
+import java.io.IOException;
+import java.lang.ref.Reference;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The log analysis of a server. It is created by its first command, or when the node writes and has projects. Its worker and
+ * its sources run while the node may write to the shard of its rooms. Thread-safe.
+ */
+public final class ExtensionHost implements AutoCloseable {
+    /** The shard of all rooms of log analysis. */
+    static final int SHARD = HashSlots.shardOf(MetadataStore.ROOM.getBytes(StandardCharsets.UTF_8));
+
+    private static final Logger LOG = LoggerFactory.getLogger(ExtensionHost.class);
+    private static final Duration HANDLERS_END = Duration.ofSeconds(1);
+    private static final Duration WORKER_END = Duration.ofSeconds(3);
+
+    private final DataNode node;
+    private final boolean enabled;
+    private final LogAnalysisSettings settings;
+    private final LogSourceNetwork network;
+    private final OutboundTransport outboundTransport;
+    private final CompletionPublisher.Reports reports;
+    private final SharePasswordHasher passwords;
+    private final Supplier<ServerMetricSource> serverMetrics;
+    private final Supplier<SynapClient> clients;
+    private final LogAnalysisCounters counters = new LogAnalysisCounters();
+    private final HandlerThreadPools pools;
+    private final @Nullable AccessRecordWriter accessRecords;
+    private final Semaphore pollerPermits = new Semaphore(SubscriptionPoller.SUBSCRIPTIONS_MAX);
+    private final LiveTailService tails = new LiveTailService(() -> analysis().store());
+    /** Starts and stops the analysis. It has a thread only while it has work. */
+    private final ScheduledThreadPoolExecutor changes = new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().name("synap-logs-role").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
+    /** Whether the node has stopped writing at some time since the analysis was started. */
+    private final AtomicBoolean interrupted = new AtomicBoolean();
+
+    // Written under the lock of this object.
+    private volatile @Nullable SynapClient client;
+    private volatile @Nullable LogAnalysis analysis;
+    private volatile boolean started;
+
+    private volatile boolean closed;
+
+    private volatile boolean standsBy;
+    private volatile AuditLog audit = AuditLog.NONE;
+
+    /** @param clients creates the client of the analysis, at most once */
+    public ExtensionHost(
+            DataNode node,
+            boolean enabled,
+            LogAnalysisSettings settings,
+            LogSourceNetwork network,
+            OutboundTransport outboundTransport,
+            CompletionPublisher.Reports reports,
+            SharePasswordHasher passwords,
+            Supplier<ServerMetricSource> serverMetrics,
+            int uploadsMax,
+            Supplier<SynapClient> clients) {
+        this.node = node;
+        this.enabled = enabled;
+        this.settings = settings;
+        this.network = network;
+        this.outboundTransport = outboundTransport;
+        this.reports = reports;
+        this.passwords = passwords;
+        this.serverMetrics = serverMetrics;
+        this.clients = clients;
+        this.pools = new HandlerThreadPools(uploadsMax, settings.heapBytesMax());
+        LogsMemoryBudget budget = node.budget().logs();
+        counters.storedBytes = () -> budget.usedBytes(node);
+        counters.storedBytesMax = budget::bytesMax;
+        counters.evictions = budget::evictions;
+        this.accessRecords = enabled && !settings.monitor().paths().isEmpty()
+                ? new AccessRecordWriter(this, settings.monitor(), node.clock())
+                : null;
+        changes.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
+        changes.allowCoreThreadTimeOut(true);
+        changes.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    /** Follows the role of the node from here on. Called before clients are served. */
+    public void open(AuditLog events) {
+        audit = events;
+        if (enabled) {
+            node.onServingChange(SHARD, this::changed);
+            if (mayRun() && hasProjects()) {
+                changed();
+            }
+        }
+    }
+
+    /**
+     * Starts the search index of a follower if there are projects, so that it is current when the member comes to lead. An event
+     * loop calls it from time to time.
+     */
+    public void standBy() {
+        if (enabled && !closed && !standsBy && node.role() == ReplicationRole.REPLICA && hasProjects()) {
+            standsBy = true;
+            changed();
+        }
+    }
+
+    /** Called by the thread that changes the node, which must not wait. */
+    private void changed() {
+        if (!mayRun()) {
+            interrupted.set(true);
+        }
+        changes.execute(this::follow);
+    }
+
+    private synchronized void follow() {
+        try {
+            if (!closed && (analysis != null || standsBy || (mayRun() && hasProjects()))) {
+                LogAnalysis present = adjusted();
+                if (standsBy) {
+                    present.index().start();
+                }
+            }
+        } catch (RuntimeException failed) {
+            if (!closed) {
+                LOG.warn("log analysis could not start or stop; the next attempt is in a second", failed);
+                var _ = changes.schedule(this::follow, 1, TimeUnit.SECONDS);
+            }
+        }
+    }
+
+    boolean mayRun() {
+        return node.role() == ReplicationRole.PRIMARY
+                && node.engine().shard(SHARD).isServed();
+    }
+
+    /** Jobs count as well: their schedules need the analysis. */
+    private boolean hasProjects() {
+        return hasRoom(MetadataStore.ROOM) || hasRoom(JobService.ROOM);
+    }
+
+    private boolean hasRoom(String room) {
+        NativeByteString name = new NativeByteString().set(room);
+        Shard shard = node.engine().shard(SHARD);
+        shard.visit();
+        try {
+            return shard.streams().find(name.address(), name.length()) != null;
+        } finally {
+            shard.unlock();
+            Reference.reachabilityFence(name);
+        }
+    }
+
+    /**
+     * The analysis, which runs if the node may write. Not for event loops.
+     *
+     * @throws SynapException SHUTTING_DOWN
+     */
+    public LogAnalysis analysis() {
+        LogAnalysis present = analysis;
+        return present != null && started == mayRun() ? present : adjusted();
+    }
+
+    private synchronized LogAnalysis adjusted() {
+        if (closed) {
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        }
+        LogAnalysis present = analysis;
+        if (present == null) {
+            SynapClient own = clients.get();
+            client = own;
+            present = new LogAnalysis(
+                    own,
+                    settings,
+                    name -> node.budget().logs().freeBytes(node, name),
+                    network,
+                    outboundTransport,
+                    ExtensionCaller.over(reports),
+                    passwords,
+                    serverMetrics.get(),
+                    counters,
+                    node.clock());
+            analysis = present;
+        }
+        // Another node may have written in the meantime, so what the worker has loaded is void.
+        // A start that has failed has left some parts running.
+        if (interrupted.getAndSet(false) || !mayRun()) {
+            started = false;
+            present.stop();
+        }
+        if (!started && mayRun()) {
+            present.start();
+            started = true;
+        }
+        return present;
+    }
+
+    AuditLog audit() {
+        return audit;
+    }
+
+    /** Null if the server does not record its own requests. */
+    public @Nullable AccessRecordWriter accessRecords() {
+        return accessRecords;
+    }
+
+    LiveTailService tails() {
+        return tails;
+    }
+
+    public LogAnalysisCounters counters() {
+        return counters;
+    }
+
+    /** Whether the analysis was created. */
+    public boolean isUsed() {
+        return analysis != null;
+    }
+
+    /** @throws SynapException NOT_SUPPORTED */
+    void ensureEnabled() {
+        if (!enabled) {
+            throw new SynapException(ErrorCode.NOT_SUPPORTED, "logs.enabled is false");
+        }
+    }
+
+    /** Executes a command on a thread of the pools. That thread also encodes the reply. */
+    <T> CompletableFuture<T> execute(
+            LogCommand command, ExtensionRequest request, Function<ExtensionReply, T> encode) {
+        return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request)));
+    }
+
+    RequestHeapReservation newHeap() {
+        return new RequestHeapReservation(counters, settings.heapBytesMax());
+    }
+
+    boolean isStarving(LogCommand command) {
+        return pools.isStarving(command);
+    }
+
+    /** One permit for each {@link SubscriptionPoller}. */
+    Semaphore pollerPermits() {
+        return pollerPermits;
+    }
+
+    /** Answers on a thread of the reads. */
+    <T> CompletableFuture<T> read(Function<LogProjectStore, T> question) {
+        return pools.run(
+                RequestMetricCommands.LIST, "*", () -> question.apply(analysis().store()));
+    }
+
+    /** How an analysis has ended; empty if it has not. */
+    CompletableFuture<Optional<AnalysisStatusEvent>> endOf(AnalysisId id) {
+        return pools.run(
+                AnalysisCommands.GET, id.project(), () -> analysis().analyses().endOf(id));
+    }
+
+    private ExtensionReply handle(LogCommand command, ExtensionRequest request) throws IOException {
+        if (request.caller().isGone()) {
+            throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client has left while the request waited");
+        }
+        if (command.equals(ShareLinkCommands.OPEN) && !isUsed() && !hasProjects()) {
+            // A client without a login must not start the analysis.
+            throw ShareLinkCommands.unknownLink();
+        }
+        return analysis().handler(command).handle(request);
+    }
+
+    /** Everything that was acknowledged is in the rooms already. The worker gets a moment to store its results. */
+    @Override
+    public void close() {
+        if (accessRecords != null) {
+            accessRecords.close(HANDLERS_END);
+        }
+        closed = true;
+        tails.close();
+        pools.close(HANDLERS_END);
+        changes.execute(this::closeAnalysis);
+        changes.shutdown();
+        // Without a majority or a disk its calls would wait until their deadline; closing the client ends them.
+        boolean hasEnded = HandlerThreadPools.awaitEnd(changes, WORKER_END);
+        SynapClient own = client;
+        if (own != null) {
+            own.close();
+        }
+        if (!hasEnded && !HandlerThreadPools.awaitEnd(changes, WORKER_END)) {
+            LOG.warn("log analysis has not stopped in time");
+        }
+    }
+
+    private synchronized void closeAnalysis() {
+        LogAnalysis present = analysis;
+        try {
+            if (present != null) {
+                present.close();
+            }
+        } catch (RuntimeException failed) {
+            LOG.warn("log analysis has not stopped cleanly", failed);
+        }
+    }
+}

@@ -1,0 +1,244 @@
+package io.synap.server.lifecycle.mcp;
+
+import static io.synap.server.transport.mcp.McpTool.Hint.IDEMPOTENT;
+import static io.synap.server.transport.mcp.McpTool.Hint.OPEN_WORLD;
+
+import io.synap.server.transport.mcp.McpResource;
+import io.synap.server.transport.mcp.McpTool;
+import io.synap.server.transport.mcp.McpToolInput;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
+import io.synap.logs.query.logql.QuantityParser;
+import io.synap.logs.assistant.ticket.Ticket;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.BiFunction;
+
+/** The MCP tools for logs, the knowledge base and tickets. Immutable. */
+public final class McpLogTools {
+    private static final String CURSOR = "From the answer before, with the same arguments.";
+    private static final String[] LEVELS = {"trace", "debug", "info", "warn", "error", "fatal"};
+    private static final String[] SEVERITIES = Ticket.SEVERITIES.toArray(String[]::new);
+    private static final String[] STATUSES = Ticket.STATUSES.toArray(String[]::new);
+
+    private static final McpTool PROJECTS = paged(
+            McpTool.of(
+                            "log_project_list",
+                            "logs.list_projects",
+                            "Lists the log projects. Other log tools need an id of these.")
+                    .sending(McpLogTools::translate),
+            McpLogPresenters::projects);
+    private static final McpTool CONTEXT = project(
+                    "log_context",
+                    "logs.context",
+                    "Start here to learn what is wrong: the worst problems, anomalies, correlations and bottlenecks of"
+                            + " a completed analysis.")
+            .takes("analysis?:string", "From log_analyze. By default the latest one, which can be old.")
+            .takes("cursor?:string", CURSOR)
+            .showing(McpLogPresenters::context);
+    private static final McpTool PATTERNS = paged(
+            project(
+                            "log_pattern_list",
+                            "logs.list_patterns",
+                            "Lists the patterns of a project with their counts over all time. A pattern is a kind of"
+                                    + " message, with <*> for its variable parts.")
+                    .takes("search?:string", "Words that the template contains.")
+                    .takes("level?:string", "The least severe level.", LEVELS)
+                    .takes(
+                            "order_by?:string",
+                            "The greatest first. By default count.",
+                            "count",
+                            "first_seen_ms",
+                            "last_seen_ms")
+                    .sending((payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
+            McpLogPresenters::patterns);
+    private static final McpTool TICKETS = paged(
+            project("ticket_list", "logs.list_tickets", "Lists the tickets of a log project, the newest first.")
+                    .takes("status?:string", "Only these.", STATUSES)
+                    .takes("search?:string", "Words of the title or the description, or the id of a pattern."),
+            McpLogPresenters::tickets);
+    private static final McpTool TICKET = whole(
+            project(
+                            "ticket_get",
+                            "logs.get_ticket",
+                            "Returns a ticket with the evidence from the time of its creation.")
+                    .takes("id:string", "From ticket_list."),
+            McpLogPresenters::ticket);
+
+    public static final List<McpTool> ALL = List.of(
+            PROJECTS,
+            CONTEXT,
+            analyze(),
+            search(),
+            PATTERNS,
+            explain(),
+            correlate(),
+            knowledge(),
+            createTicket(),
+            TICKETS,
+            TICKET,
+            project("ticket_update", "logs.update_ticket", "Changes the status or the severity of a ticket.")
+                    .takes("id:string", "From ticket_list.")
+                    .takes("status?:string", "How far it is.", STATUSES)
+                    .takes("severity?:string", "How urgent it is.", SEVERITIES)
+                    .hinting(IDEMPOTENT)
+                    .showing(McpLogPresenters::changedTicket));
+
+    public static final List<McpResource> RESOURCES = List.of(
+            new McpResource("synap://logs", "log_projects", "The log projects.", PROJECTS),
+            new McpResource(
+                    "synap://logs/{project}/context", "log_context", "The latest analysis of a project.", CONTEXT),
+            new McpResource("synap://logs/{project}/analyses/{analysis}", "log_analysis", "An analysis.", CONTEXT),
+            new McpResource("synap://logs/{project}/patterns", "log_patterns", "The patterns of a project.", PATTERNS),
+            new McpResource("synap://logs/{project}/tickets", "tickets", "The tickets of a project.", TICKETS),
+            new McpResource("synap://logs/{project}/tickets/{id}", "ticket", "A ticket with its evidence.", TICKET));
+
+    private McpLogTools() {}
+
+    private static McpTool analyze() {
+        return selecting(project(
+                        "log_analyze",
+                        "logs.start_analysis",
+                        "Analyses the records of a project, stores the result, and returns its id for log_context."))
+                .sending((payload, _) -> payload.put("wait", true))
+                .showing(McpLogPresenters::analysis);
+    }
+
+    private static McpTool search() {
+        McpTool tool = project(
+                        "log_search",
+                        "logs.search",
+                        "Finds log records, the newest first. The tier full has stack traces and attributes.")
+                .takes(
+                        "q?:string",
+                        "Words that must all occur, \"a phrase\", prefix*, OR, NOT. Quote text that has a colon.")
+                .takes(
+                        "mode?:string",
+                        "With meaning, q is a question in plain words. By default text.",
+                        "text",
+                        "meaning")
+                .takes("level?:string", "The least severe level.", LEVELS)
+                .takes("pattern_id?:string", "Only records of this pattern.")
+                .takes("trace_id?:string", "Only records of this trace.")
+                .takes("order?:string", "With asc, the oldest first.", "asc", "desc");
+        return paged(selecting(tool).sending((payload, _) -> payload.put("count", true)), McpLogPresenters::records);
+    }
+
+    private static McpTool explain() {
+        McpTool tool = project(
+                        "log_explain",
+                        "logs.explain",
+                        "Explains a pattern or an error message: what happened, the likely cause, and what to check."
+                                + " Without either, it explains an analysis.")
+                .takes("pattern_id?:string", "From another log tool.")
+                .takes("text?:string", "An error message.")
+                .takes("analysis?:string", "From log_analyze.")
+                .takes(
+                        "ai?:string",
+                        "With auto, the project's AI provider answers, which costs money. By default off: rules"
+                                + " answer.",
+                        "off",
+                        "auto")
+                .sending((payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
+                .hinting(OPEN_WORLD);
+        return whole(tool, McpLogPresenters::explanation);
+    }
+
+    private static McpTool correlate() {
+        McpTool tool = project(
+                        "log_correlate",
+                        "logs.find_error_correlations",
+                        "Finds the patterns that come before or after errors more often than by chance. Use it to look"
+                                + " for a cause; it proves none.")
+                .takes("lag_ms?:integer", "The longest time between the two.")
+                .takes("by?:string", "What is compared. By default pattern.", "pattern", "source");
+        return whole(selecting(tool), McpLogPresenters::correlations);
+    }
+
+    private static McpTool knowledge() {
+        McpTool tool = project(
+                        "knowledge_search",
+                        "logs.knowledge.suggest",
+                        "Finds causes and solutions that people have written down for a pattern or an error, the best"
+                                + " first. Give pattern_id or text.")
+                .takes("pattern_id?:string", "From another log tool.")
+                .takes("text?:string", "An error message or a question.")
+                .sending((payload, _) -> payload.put("limit", KnowledgeSuggester.LIMIT_MAX));
+        return whole(tool, McpLogPresenters::suggestions);
+    }
+
+    private static McpTool createTicket() {
+        return project(
+                        "ticket_create",
+                        "logs.create_ticket",
+                        "Creates a ticket for people, with a copy of the evidence. The same call again returns the same"
+                                + " ticket.")
+                .takes("title:string", "The problem in one line, at most 200 characters.")
+                .takes("description?:string", "What is wrong and what to do, at most 4000 characters.")
+                .takes("severity?:string", "By default medium.", SEVERITIES)
+                .takes("analysis?:string", "The id of the analysis that shows it.")
+                .takes("patterns?:array", "The ids of up to 10 patterns that show it.")
+                .hinting(IDEMPOTENT)
+                .showing(McpLogPresenters::changedTicket);
+    }
+
+    private static McpTool project(String name, String command, String description) {
+        return McpTool.of(name, command, description)
+                .takes("project:string", "From log_project_list.")
+                .sending(McpLogTools::translate);
+    }
+
+    private static McpTool selecting(McpTool tool) {
+        return tool.takes("from?:string", "A time such as 2026-01-31T12:00:00Z, or now-2h. By default all time.")
+                .takes("to?:string", "The end, in the same form.")
+                .takes("source?:string", "The id of a source or file, as records have it. Not its name.");
+    }
+
+    /** For a list with cursors of its own. */
+    private static McpTool paged(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
+        return tool.takes("cursor?:string", CURSOR)
+                .sending((payload, input) ->
+                        payload.put("limit", input.tier().rowsMax()).put(ListQuerySchema.ROW_CURSORS, true))
+                .showing(show);
+    }
+
+    /** For a command that gives its whole result at each call. */
+    private static McpTool whole(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
+        return tool.takes("cursor?:string", CURSOR)
+                .sending((payload, _) -> payload.remove("cursor"))
+                .showing(show);
+    }
+
+    /** Models send an empty text for an argument that they do not use, and they do not know the time. */
+    private static void translate(ObjectNode payload, McpToolInput input) {
+        payload.removeIf(value -> value.isTextual() && value.textValue().isEmpty());
+        rename(payload, "level", "level__gte");
+        for (String name : List.of("from", "to")) {
+            if (payload.has(name)) {
+                payload.put(name, millis(name, input.text(name)));
+            }
+        }
+    }
+
+    static long millis(String name, String time) {
+        if (!time.startsWith("now")) {
+            return ListQuerySchema.millis(name, time.matches("\\d{4}-\\d\\d-\\d\\d") ? time + "T00:00:00Z" : time);
+        }
+        try {
+            long nanos = time.equals("now") ? 0 : QuantityParser.nanos(time.substring("now".length()));
+            return Instant.now().plus(Duration.ofNanos(nanos)).toEpochMilli();
+        } catch (IllegalArgumentException other) {
+            throw ExtensionRequest.invalid(name + " must be a time such as 2026-01-31T12:00:00Z, now-15m or now-7d");
+        }
+    }
+
+    private static void rename(ObjectNode payload, String name, String other) {
+        if (payload.has(name)) {
+            payload.set(other, payload.remove(name));
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package io.synap.server.transport.http;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.server.core.command.LogCommandCatalogue;
+import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.lifecycle.extension.ExtensionDispatcher;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The routes that the commands of log analysis declare. Confined to one event loop. */
+final class ExtensionRoutes {
+    private static final Set<String> CREDENTIALS =
+            Set.of("authorization", "proxy-authorization", "cookie", "x-synap-member");
+
+    private final ExtensionDispatcher calls;
+    private final NativeByteString part = new NativeByteString();
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Answer(int status, Map<String, String> headers, byte[] body) {
+        void put(LogCommand command, HttpServerExchange exchange) {
+            exchange.status(status == 0 ? command.status() : status).out().raw(body);
+            headers.forEach(exchange::replyHeader);
+        }
+    }
+
+    private static final class WholeBody extends ByteArrayInputStream {
+        WholeBody(byte[] body) {
+            super(body);
+        }
+
+        @Override
+        public synchronized byte[] readAllBytes() {
+            if (pos > 0) {
+                return super.readAllBytes();
+            }
+            pos = count;
+            return buf;
+        }
+    }
+
+    ExtensionRoutes(ExtensionDispatcher calls) {
+        this.calls = calls;
+    }
+
+    List<HttpRoute> routes() {
+        List<HttpRoute> routes = new ArrayList<>();
+        for (LogCommand command : LogCommandCatalogue.DECLARED) {
+            command.routes().forEach(declared -> routes.add(route(command, declared)));
+        }
+        return routes;
+    }
+
+    private HttpRoute route(LogCommand command, LogCommand.Route declared) {
+        String path = declared.path();
+        HttpRoute route = switch (declared.method()) {
+            case "GET" -> HttpRoute.get(path);
+            case "DELETE" -> HttpRoute.delete(path);
+            case "POST" -> HttpRoute.post(path).taking(body(command));
+            case "PUT" -> HttpRoute.put(path).taking(body(command));
+            case "PATCH" -> HttpRoute.patch(path).taking(body(command));
+            default -> throw new IllegalArgumentException("no such method: " + declared);
+        };
+        route = route.command(command.name());
+        if (command.body() != LogCommand.Body.ARGUMENTS) {
+            route = route.query(route.query().withOthers());
+        }
+        if (!command.media().isEmpty()) {
+            route = route.answersAs(command.media().toArray(String[]::new));
+        }
+        if (command.has(LogCommand.Trait.PUBLIC)) {
+            route = route.forEverySite();
+        }
+        List<String> variables = Stream.of(path.split("/", -1))
+                .filter(segment -> segment.startsWith("{"))
+                .map(segment -> segment.substring(1, segment.length() - 1))
+                .toList();
+        return route.describedAsCommand().by(exchange -> execute(command, variables, exchange));
+    }
+
+    private static HttpRoute.Body body(LogCommand command) {
+        return switch (command.body()) {
+            case ARGUMENTS -> HttpRoute.Body.JSON;
+            case BYTES -> HttpRoute.Body.BYTES;
+            case STREAM -> HttpRoute.Body.STREAM;
+        };
+    }
+
+    private void execute(LogCommand command, List<String> variables, HttpServerExchange exchange) {
+        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
+        exchange.query().forEach(arguments::put);
+        arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
+        if (exchange.takes(HttpRoute.Body.JSON)) {
+            ExtensionDispatcher.copy(exchange.fields(), exchange.route().request(), arguments);
+        }
+        for (int i = 0; i < variables.size(); i++) {
+            exchange.path(i, part);
+            arguments.put(variables.get(i), new String(part.toArray(), StandardCharsets.UTF_8));
+        }
+        calls.execute(
+                command,
+                new RestCommandCall(exchange, 0),
+                arguments,
+                new ExtensionDispatcher.Content(headers(exchange), () -> body(exchange)),
+                reply -> encode(command, reply, exchange),
+                answer -> answer.put(command, exchange));
+    }
+
+    private static InputStream body(HttpServerExchange exchange) {
+        if (exchange.takes(HttpRoute.Body.STREAM)) {
+            return exchange.body.stream();
+        }
+        return exchange.takes(HttpRoute.Body.BYTES) ? new WholeBody(exchange.body()) : InputStream.nullInputStream();
+    }
+
+    private static Map<String, String> headers(HttpServerExchange exchange) {
+        Map<String, String> headers = new HashMap<>();
+        exchange.request()
+                .headers()
+                .forEach((name, value) ->
+                        headers.merge(name.toLowerCase(Locale.ROOT), value, (first, next) -> first + ", " + next));
+        headers.keySet().removeAll(CREDENTIALS);
+        headers.put(ExtensionRequest.ORIGIN, origin(exchange));
+        headers.put(ExtensionRequest.METHOD, exchange.request().method().name());
+        return headers;
+    }
+
+    /** As the client has named the server; empty if it has not. */
+    static String origin(HttpServerExchange exchange) {
+        TrustedProxies.Sender sender = exchange.connection.sender();
+        Object host =
+                sender == null || sender.host() == null ? exchange.request().authority() : sender.host();
+        return host == null ? "" : HttpLeaderForwarder.scheme(exchange) + "://" + host;
+    }
+
+    /** On the thread of the handler. */
+    private Answer encode(LogCommand command, ExtensionReply reply, HttpServerExchange exchange) {
+        return switch (reply) {
+            case ExtensionReply.Value value -> new Answer(value.status(), Map.of(), calls.text(value));
+            case ExtensionReply.Bytes bytes -> {
+                byte[] body = new byte[bytes.body().remaining()];
+                bytes.body().duplicate().get(body);
+                yield new Answer(bytes.status(), bytes.headers(), body);
+            }
+            case ExtensionReply.Stream stream -> {
+                Answer head = new Answer(stream.status(), stream.headers(), new byte[0]);
+                if (exchange.isHead()) {
+                    yield head;
+                }
+                byte[] rest = new ResponseBodyStream(
+                                exchange, () -> head.put(command, exchange), () -> calls.isStarving(command))
+                        .fill(stream.writer());
+                yield new Answer(stream.status(), stream.headers(), rest);
+            }
+        };
+    }
+}

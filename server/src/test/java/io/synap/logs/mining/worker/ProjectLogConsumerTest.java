@@ -1,0 +1,346 @@
+package io.synap.logs.mining.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.LogSourceProgress;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.RawLineBatch;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.WorkerControlEvent;
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomSettings;
+import io.synap.client.transport.Call;
+import io.synap.client.transport.Feed;
+import io.synap.client.transport.Transport;
+import io.synap.server.Eventually;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.lifecycle.SynapServer;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Consumers on the rooms of a real server, step by step. The server's own worker does not run. */
+class ProjectLogConsumerTest {
+    private static final long MEMORY = 32 << 20;
+
+    private static SynapServer server;
+    private static SynapClient client;
+    private static ProjectRooms rooms;
+
+    private final LogAnalysisCounters counters = new LogAnalysisCounters();
+
+    @BeforeAll
+    static void start() throws IOException {
+        server = SynapServer.start(SynapConfig.load(
+                null, Map.of(), List.of("http.enabled=false", "resp.enabled=false", "persistence.enabled=false")));
+        client = SynapClient.over(server.transport(), new ClientOptions());
+        rooms = new ProjectRooms(client, "shop");
+    }
+
+    @AfterAll
+    static void stop() {
+        client.close();
+        server.close();
+    }
+
+    private static void deleteRooms() {
+        rooms.rooms()
+                .list(ProjectRooms.PREFIX)
+                .toList()
+                .forEach(room -> rooms.rooms().forceDelete(room.room()));
+    }
+
+    @BeforeEach
+    void createAgain() {
+        deleteRooms();
+        rooms.create(Duration.ZERO, 0);
+    }
+
+    @Test
+    void projectThatIsCreatedAgainDropsWhatALateWorkerWritesMeanwhile() {
+        deleteRooms();
+        for (String room : List.of(rooms.state(), rooms.records())) {
+            rooms.rooms().getOrCreate(room, RoomSettings.unchanged().compactByKey(room.equals(rooms.state())));
+            rooms.rooms().publish(room, NewEvent.of(new byte[1]).streamId("1-0"));
+        }
+
+        rooms.create(Duration.ZERO, 0);
+
+        assertThat(rooms.events(rooms.records(), From.first())).isEmpty();
+        assertThat(rooms.events(rooms.state(), From.first())).isEmpty();
+    }
+
+    @Test
+    void consumersThatFailAndCompeteCountEachLineOnce() {
+        long seed = Long.getLong("synap.seed", System.nanoTime());
+        LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}", seed);
+        Random random = new Random(seed);
+        ProjectRooms faulty = new ProjectRooms(
+                SynapClient.over(new FailingTransport(server.transport(), random), new ClientOptions()), "shop");
+        Map<Integer, ProjectLogConsumer> consumers = new HashMap<>();
+        List<String> sent = new ArrayList<>();
+        for (int round = 0; round < 150; round++) {
+            List<String> lines = IntStream.range(0, random.nextInt(10) == 0 ? 300 : 5)
+                    .mapToObj(i -> message(random) + " " + (sent.size() + i))
+                    .toList();
+            send("source" + random.nextInt(3), lines);
+            sent.addAll(lines);
+            if (random.nextInt(60) == 0) {
+                control(WorkerControlEvent.REMINE, "");
+            }
+            int one = random.nextInt(2);
+            try {
+                ProjectLogConsumer consumer = consumers.computeIfAbsent(
+                        one, each -> new ProjectLogConsumer(faulty, MEMORY, bytes -> bytes, counters));
+                var _ = consumer.step();
+                if (random.nextInt(3) == 0) {
+                    consumer.commit();
+                }
+            } catch (SynapClientException failedOrOvertaken) {
+                consumers.remove(one);
+            }
+        }
+        finish(consumer(MEMORY));
+
+        assertThat(bodies()).isEqualTo(sent);
+        assertThat(rooms.checkpoint().lines()).isEqualTo(sent.size());
+        assertThat(rooms.sources().values().stream()
+                        .mapToLong(each -> each.lines())
+                        .sum())
+                .isEqualTo(sent.size());
+        assertThat(countedByPatterns()).isEqualTo(sent.size());
+        assertThat(rooms.backlog().length()).isZero();
+    }
+
+    @Test
+    void evictedPatternsLeaveTheRoom() {
+        Random random = new Random(1);
+        for (int i = 0; i < 12; i++) {
+            send(
+                    "app",
+                    IntStream.range(0, 500)
+                            .mapToObj(each -> word(random) + " " + word(random) + " " + word(random))
+                            .toList());
+        }
+        finish(consumer(1 << 20));
+
+        long kept = rooms.checkpoint().patterns();
+        assertThat(rooms.checkpoint().evictedPatterns()).isGreaterThan(1000).isEqualTo(6000 - kept);
+        assertThat(rooms.patterns().count()).isEqualTo(kept);
+        assertThat(rooms.rooms().info(rooms.state()).length())
+                .as("with the source and the checkpoint")
+                .isEqualTo(kept + 2);
+    }
+
+    @Test
+    void consumerOfADeletedProjectWritesNothingIntoItsSuccessor() {
+        send("app", List.of("a secret of the first project"));
+        ProjectLogConsumer late = consumer(MEMORY);
+        var _ = late.step();
+        long created = rooms.backlog().created().toEpochMilli();
+        Eventually.until(() -> System.currentTimeMillis() > created + 2);
+        createAgain();
+        send("app", List.of("the second project"));
+
+        assertThatThrownBy(late::commit).hasMessageContaining("EVENT_ID_TOO_SMALL");
+        finish(consumer(MEMORY));
+        assertThat(bodies()).containsExactly("the second project");
+        assertThat(countedByPatterns()).isOne();
+    }
+
+    @Test
+    void foreignEventInTheInputIsSkippedAndCounted() {
+        var _ = rooms.append(List.of(NewEvent.of("no batch".getBytes(UTF_8))), false);
+        send("app", List.of("after it"));
+        finish(consumer(MEMORY));
+
+        assertThat(bodies()).containsExactly("after it");
+        assertThat(rooms.checkpoint().problems()).containsEntry("failed", 1L);
+    }
+
+    @Test
+    void linesWithWrongClocksAreKeptAndCounted() {
+        Instant now = Instant.now();
+        List<RawLogLine> lines = Stream.of(-365, 0, 365)
+                .map(days -> RawLogLine.of(now.plus(Duration.ofDays(days)) + " INFO the job has run"))
+                .toList();
+        for (boolean fromFile : List.of(false, true)) {
+            RawLineBatch batch =
+                    new RawLineBatch(fromFile ? "file" : "live", ZoneOffset.UTC, "", false, fromFile, Map.of(), lines);
+            var _ = rooms.append(List.of(batch.toEvent()), false);
+        }
+        finish(consumer(MEMORY));
+
+        assertThat(rooms.sources().values())
+                .extracting(LogSourceProgress::source, LogSourceProgress::problems)
+                .containsExactlyInAnyOrder(
+                        tuple("live", Map.of("wrong_time", 2L)), tuple("file", Map.of("wrong_time", 1L)));
+        assertThat(countedByPatterns()).isEqualTo(6);
+    }
+
+    @Test
+    void manySourcesWithManyStreamsStayWithinTheMemory() {
+        List<RawLogLine> lines = IntStream.range(0, 100)
+                .mapToObj(stream -> new RawLogLine("10:00:00 INFO started", "app" + stream, 0, Map.of(), false))
+                .toList();
+        for (int i = 0; i < 50; i++) {
+            var _ = rooms.append(
+                    List.of(new RawLineBatch("s" + i, ZoneOffset.UTC, "", false, false, Map.of(), lines).toEvent()),
+                    false);
+        }
+        ProjectLogConsumer consumer = consumer(2 << 20);
+        finish(consumer);
+
+        assertThat(consumer.bytes()).isLessThan(1 << 20);
+        assertThat(rooms.sources().values()).hasSize(50).allMatch(each -> each.lines() == 100);
+    }
+
+    @Test
+    void readerFindsTheCheckpointAlsoIfItIsNotTheLastEvent() {
+        send("app", List.of("a line"));
+        finish(consumer(MEMORY));
+        rooms.rooms().publish(rooms.state(), NewEvent.of("{}".getBytes(UTF_8)).type(ProjectRooms.PATTERN));
+
+        assertThat(rooms.checkpoint().lines()).isOne();
+        assertThat(rooms.sources()).containsOnlyKeys("app");
+    }
+
+    @Test
+    void purgeRemovesTheRecordsOfOneSource() {
+        send("kept", List.of("first"));
+        send("purged", List.of("second"));
+        send("kept", List.of("third"));
+        control(WorkerControlEvent.PURGE_SOURCE, "purged");
+        finish(consumer(MEMORY));
+
+        assertThat(bodies()).containsExactly("first", "third");
+        assertThat(rooms.sources()).containsOnlyKeys("kept");
+    }
+
+    @Test
+    void projectWhoseSourcesExceedItsShareOfTheHeapKeepsItsPatterns() {
+        IntStream.range(0, 300).forEach(source -> send("source" + source, List.of("cache is full")));
+        ProjectLogConsumer consumer = consumer(MEMORY);
+        finish(consumer);
+        long checkpoint = rooms.checkpoint().number();
+
+        IntStream.range(0, 10).forEach(_ -> consumer.shrinkTo(200 << 10));
+
+        assertThat(countedByPatterns()).isEqualTo(300);
+        assertThat(rooms.checkpoint().number()).isEqualTo(checkpoint);
+    }
+
+    private static String message(Random random) {
+        return switch (random.nextInt(3)) {
+            case 0 -> "session of " + word(random) + " was opened at port";
+            case 1 -> "cache is full, entries:";
+            default -> word(random) + " " + word(random) + " " + word(random);
+        };
+    }
+
+    private static String word(Random random) {
+        return random.ints(7, 'g', 'z' + 1).mapToObj(Character::toString).reduce("", String::concat);
+    }
+
+    private void send(String source, List<String> lines) {
+        RawLineBatch batch = new RawLineBatch(
+                source,
+                ZoneOffset.UTC,
+                "",
+                false,
+                false,
+                Map.of(),
+                lines.stream().map(RawLogLine::of).toList());
+        var _ = rooms.append(List.of(batch.toEvent()), false);
+    }
+
+    private void control(WorkerControlEvent kind, String data) {
+        var _ = rooms.control(kind, data.getBytes(UTF_8), Duration.ZERO);
+    }
+
+    private ProjectLogConsumer consumer(long bytesMax) {
+        return new ProjectLogConsumer(rooms, bytesMax, bytes -> bytes, counters);
+    }
+
+    private static void finish(ProjectLogConsumer consumer) {
+        boolean hasMore = true;
+        while (hasMore) {
+            hasMore = consumer.step();
+        }
+        consumer.commit();
+    }
+
+    private List<String> bodies() {
+        return rooms.events(rooms.records(), From.first())
+                .flatMap(event -> LogRecord.decode(event.value()).stream())
+                .map(each -> each.entry().body())
+                .toList();
+    }
+
+    private long countedByPatterns() {
+        return rooms.patterns()
+                .mapToLong(event -> SnakeCaseJson.read(event.value(), JsonNode.class)
+                        .at("/head/count")
+                        .asLong())
+                .sum();
+    }
+
+    /** Fails some calls, before or after the server has executed them. */
+    private record FailingTransport(Transport real, Random random) implements Transport {
+        @Override
+        public void send(Call<?> call) {
+            int fate = random.nextInt(60);
+            if (fate > 1) {
+                real.send(call);
+                return;
+            }
+            if (fate == 1) {
+                Call<Boolean> unanswered =
+                        new Call<>(call.command(), call.arguments(), payload -> true, call.deadlineNanos());
+                real.send(unanswered);
+                var _ = unanswered.handle((answer, refusal) -> true).join();
+            }
+            call.failed(SynapClientException.undecided(ClientFault.CONNECTION_LOST, "failed by the test"));
+        }
+
+        @Override
+        public Feed open(Feed.Request request, Feed.Listener listener) {
+            return real.open(request, listener);
+        }
+
+        @Override
+        public boolean isConnected() {
+            return real.isConnected();
+        }
+
+        @Override
+        public void close() {
+            real.close();
+        }
+    }
+}

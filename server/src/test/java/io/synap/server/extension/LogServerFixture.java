@@ -1,0 +1,262 @@
+package io.synap.server.extension;
+
+import io.synap.server.extension.logs.FakeAiProvider;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.server.TempDirectories;
+import io.synap.server.TestPorts;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.lifecycle.RestartingServer;
+import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.lifecycle.TestServer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A whole server for the tests of log analysis, without persistence and accounts. Tests use {@link #shared}, each with a project
+ * of its own. Sources may listen on every unprivileged port of 127.0.0.1, poll that host, follow files below {@link #folder},
+ * and run the commands {@code hello} (prints one line), {@code fail} and {@code script} (the file {@code script.sh} in that
+ * folder). Thread-safe.
+ */
+public final class LogServerFixture implements AutoCloseable {
+    private static final AtomicInteger PROJECTS = new AtomicInteger();
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    private final RestartingServer restarting;
+    private final Path folder;
+    private final int port;
+
+    // Guarded by this.
+    private SynapServer connected;
+    private SynapClient client;
+
+    /** An answer over HTTP. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    public record Answer(int status, HttpHeaders headers, byte[] body) {
+        public String text() {
+            return new String(body, StandardCharsets.UTF_8);
+        }
+
+        public JsonNode json() {
+            return SnakeCaseJson.read(body, JsonNode.class);
+        }
+
+        /** The JSON of a successful answer. */
+        public JsonNode ok() {
+            if (status / 100 != 2) {
+                throw new AssertionError(toString());
+            }
+            return json();
+        }
+
+        /** The code of an error. */
+        public String code() {
+            return json().path("code").asText();
+        }
+
+        /** Empty if the answer does not have it. */
+        public String header(String name) {
+            return headers.firstValue(name).orElse("");
+        }
+
+        @Override
+        public String toString() {
+            return status + " " + text();
+        }
+    }
+
+    private static final class Shared {
+        static final LogServerFixture SERVER = start();
+    }
+
+    private LogServerFixture(Clock clock, List<String> sets) throws IOException {
+        folder = TempDirectories.temporary("logs").toRealPath();
+        List<String> all = new ArrayList<>(List.of(
+                "http.port=0",
+                "resp.enabled=false",
+                "replication.port=0",
+                "persistence.enabled=false",
+                "server.event_loops=1",
+                "jobs.defaults_paused=true",
+                "replay.allowed_hosts=[127.0.0.1]",
+                "logs.allowed_ports=[0, 1024-65535]",
+                "logs.allowed_hosts=[127.0.0.1]",
+                FakeAiProvider.setting("m"),
+                "logs.ai.retry_delay_millis=0",
+                "logs.ai.breaker_failures=1000",
+                "logs.allowed_folders=[" + folder + "]",
+                "logs.commands={hello: echo hello, fail: 'false', script: sh " + folder.resolve("script.sh") + "}"));
+        all.addAll(sets);
+        Path file = Files.writeString(TempDirectories.temporary("logs-config").resolve("config.yml"), "");
+        connected = TestServer.start(SynapConfig.load(file, Map.of(), all), clock);
+        port = TestServer.httpPort(connected);
+        client = SynapClient.over(connected.transport(), new ClientOptions());
+        restarting = new RestartingServer(connected);
+    }
+
+    /** The server of all tests in this process. Nobody closes it. */
+    public static LogServerFixture shared() {
+        return Shared.SERVER;
+    }
+
+    /** A further server, for a test that needs other settings such as {@code logs.worker_threads=0}, or a restart. */
+    public static LogServerFixture start(String... sets) {
+        return start(Clock.systemUTC(), sets);
+    }
+
+    /** The same with another wall clock. */
+    public static LogServerFixture start(Clock clock, String... sets) {
+        try {
+            return new LogServerFixture(clock, List.of(sets));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** The members of a cluster, with their data in this folder. It may have no leader yet. A leader that steps down may restart. */
+    public static List<LogServerFixture> cluster(Path folder, int members, String... sets) throws IOException {
+        List<String> nodes = new ArrayList<>();
+        for (int i = 0; i < members; i++) {
+            nodes.add("n" + i + "@127.0.0.1:" + TestPorts.free());
+        }
+        return IntStream.range(0, members)
+                .mapToObj(i -> Stream.concat(
+                        Stream.of(sets),
+                        Stream.of(
+                                "persistence.enabled=true",
+                                "persistence.dir=" + folder.resolve("n" + i),
+                                "http.port=" + TestPorts.free(),
+                                "replication.port=" + TestPorts.free(),
+                                "cluster.enabled=true",
+                                "cluster.node=n" + i,
+                                "cluster.nodes=" + nodes)))
+                .map(all -> start(all.toArray(String[]::new)))
+                .toList();
+    }
+
+    /** An id that no project has. */
+    public static String newId() {
+        return "p" + PROJECTS.incrementAndGet();
+    }
+
+    /** Creates a project with the default settings, and returns its id. */
+    public String newProject() {
+        String id = newId();
+        store().save(store().newProject(id));
+        return id;
+    }
+
+    public LogProjectStore store() {
+        return TestServer.logs(server()).analysis().store();
+    }
+
+    public AiGateway ai() {
+        return TestServer.logs(server()).analysis().ai();
+    }
+
+    public LogIndex index() {
+        return TestServer.logs(server()).analysis().index();
+    }
+
+    /** A client in this process. */
+    public synchronized SynapClient client() {
+        if (connected.wantsRestart()) {
+            client.close();
+            connected = server();
+            client = SynapClient.over(connected.transport(), new ClientOptions());
+        }
+        return client;
+    }
+
+    public SynapServer server() {
+        return restarting.awaitRunning();
+    }
+
+    public Path folder() {
+        return folder;
+    }
+
+    public int port() {
+        return port;
+    }
+
+    /** The whole address of a path with its query. */
+    public String url(String path) {
+        return "http://127.0.0.1:" + port + path;
+    }
+
+    public Answer get(String path, String... headers) {
+        return send("GET", path, BodyPublishers.noBody(), headers);
+    }
+
+    public Answer delete(String path, String... headers) {
+        return send("DELETE", path, BodyPublishers.noBody(), headers);
+    }
+
+    public Answer post(String path, String body, String... headers) {
+        return send("POST", path, body, headers);
+    }
+
+    /** Sends a text, such as JSON. It has no Content-Type unless the headers name one. */
+    public Answer send(String method, String path, String body, String... headers) {
+        return send(method, path, BodyPublishers.ofString(body), headers);
+    }
+
+    public Answer send(String method, String path, byte[] body, String... headers) {
+        return send(method, path, BodyPublishers.ofByteArray(body), headers);
+    }
+
+    /** @param headers names and values in turn */
+    public Answer send(String method, String path, BodyPublisher body, String... headers) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url(path)))
+                .timeout(Duration.ofMinutes(2))
+                .method(method, body);
+        SynapServer target = server();
+        try {
+            HttpResponse<byte[]> response = HTTP.send(
+                    (headers.length == 0 ? request : request.headers(headers)).build(), BodyHandlers.ofByteArray());
+            return new Answer(response.statusCode(), response.headers(), response.body());
+        } catch (IOException failed) {
+            if (method.equals("GET") && !server().equals(target)) {
+                // A restart has closed the connection.
+                return send(method, path, body, headers);
+            }
+            throw new UncheckedIOException(failed);
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(stopped);
+        }
+    }
+
+    /** Stops a server that {@link #start} has returned. */
+    @Override
+    public synchronized void close() {
+        client.close();
+        restarting.close();
+    }
+}

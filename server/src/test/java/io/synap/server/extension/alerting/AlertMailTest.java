@@ -1,0 +1,119 @@
+package io.synap.server.extension.alerting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.logs.ShipperProgramsTest;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
+import io.synap.server.TestPorts;
+import io.synap.server.core.tls.TestCertificateAuthority;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** E-mail to a real SMTP server. It runs if {@code mailpit} is on the PATH. */
+@Tag("ci")
+class AlertMailTest {
+    @TempDir
+    Path folder;
+
+    /** Empty while Mailpit does not answer with a success. */
+    private static String read(HttpClient http, String url) {
+        return http.sendAsync(HttpRequest.newBuilder(URI.create(url)).build(), HttpResponse.BodyHandlers.ofString())
+                .handle((answer, refused) -> answer == null || answer.statusCode() != 200 ? "" : answer.body())
+                .join();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--smtp-require-starttls, starttls, 127.0.0.1, right, ''",
+        "--smtp-require-tls, tls, 127.0.0.1, right, ''",
+        "--smtp-require-starttls, starttls, 127.0.0.1, wrong, 535",
+        "--smtp-require-starttls, starttls, 127.0.0.2, right, subject alternative",
+        "--smtp-require-tls, tls, 127.0.0.2, right, subject alternative",
+        "--smtp-auth-allow-insecure, starttls, , right, STARTTLS"
+    })
+    void mailNeedsTheCertificateAndThePassword(
+            String mode, String tls, @Nullable String certified, String password, String error) throws Exception {
+        Path mailpit = ShipperProgramsTest.program("mailpit");
+        TestCertificateAuthority authority = new TestCertificateAuthority(folder);
+        String api = "127.0.0.1:" + TestPorts.free();
+        int port = TestPorts.free();
+        List<String> command = new ArrayList<>(List.of(
+                mailpit.toString(),
+                mode,
+                "--disable-version-check",
+                "--smtp-disable-rdns",
+                "--listen=" + api,
+                "--smtp=127.0.0.1:" + port,
+                "--database=" + folder.resolve("mail.db"),
+                "--smtp-auth-file=" + Files.writeString(folder.resolve("users"), "ada:right-4711\n")));
+        if (certified != null) {
+            authority.issue("smtp", Duration.ofDays(1), certified);
+            command.addAll(List.of(
+                    "--smtp-tls-cert=" + authority.file("smtp.crt"), "--smtp-tls-key=" + authority.file("smtp.key")));
+        }
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("output").toFile())
+                .start();
+        try (HttpClient http = HttpClient.newHttpClient();
+                LogServerFixture server = LogServerFixture.start(
+                        "logs.smtp_host=127.0.0.1",
+                        "logs.smtp_port=" + port,
+                        "logs.smtp_tls=" + tls,
+                        "logs.smtp_user=ada",
+                        "logs.smtp_password_file="
+                                + Files.writeString(folder.resolve("password"), password + "-4711\n"),
+                        "logs.smtp_ca_file=" + authority.authority(),
+                        "logs.mail_recipients=['*@example.com']")) {
+            Eventually.untilAskingRarely(
+                    () -> !read(http, "http://" + api + "/api/v1/messages").isEmpty());
+
+            String failure = notifyByMail(server).path("last_error").asText();
+
+            String mail = read(http, "http://" + api + "/api/v1/message/latest/raw");
+            if (error.isEmpty()) {
+                assertThat(failure).isEmpty();
+                assertThat(mail)
+                        .contains("To: ops@example.com", "text/plain", "Example: <b>failed</b>")
+                        .doesNotContain("\nBcc");
+            } else {
+                assertThat(failure).contains(error).doesNotContain("4711");
+                assertThat(mail).isEmpty();
+            }
+        } finally {
+            process.destroyForcibly().waitFor();
+        }
+    }
+
+    /** Returns the channel after its attempt. */
+    private static JsonNode notifyByMail(LogServerFixture server) {
+        String project = "/api/v1/projects/" + server.newProject();
+        String channels = project + "/alerts/channels";
+        assertThat(server.post(channels, "{\"id\":\"c\",\"type\":\"email\",\"to\":[\"ops@example.org\"]}")
+                        .text())
+                .contains("logs.mail_recipients does not have");
+        server.post(channels, "{\"id\":\"c\",\"type\":\"email\",\"to\":[\"ops@example.com\"]}")
+                .ok();
+        server.post(
+                        project + "/alerts/rules",
+                        "{\"id\":\"r\",\"type\":\"pattern\",\"interval_ms\":1000,\"channels\":[\"c\"]}")
+                .ok();
+        server.post(project + "/logs", "<b>failed</b>\rBcc: eve@example.com").ok();
+        Eventually.untilAskingRarely(() -> server.get(channels + "/c").ok().has("last_attempt_ms"));
+        return server.get(channels + "/c").ok();
+    }
+}

@@ -1,0 +1,266 @@
+package io.synap.server.extension.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.extension.LogServerFixture;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.jobs.JobService;
+import io.synap.extension.http.OutboundTransport;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.client.queue.PurgeScope;
+import io.synap.server.Eventually;
+import io.synap.server.core.account.SteppedClock;
+import io.synap.server.lifecycle.TestServer;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Schedules and the default jobs, on a server whose clock only the tests move. */
+class SchedulesTest {
+    private static final SteppedClock CLOCK = new SteppedClock();
+    private static final LogServerFixture SERVER = LogServerFixture.start(CLOCK, "jobs.waiting_max=70");
+
+    private static final OutboundTransport NOWHERE = (OutboundTransport) Proxy.newProxyInstance(
+            OutboundTransport.class.getClassLoader(), new Class<?>[] {OutboundTransport.class}, (_, method, _) -> {
+                throw new AssertionError(method);
+            });
+
+    private final JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'worker'");
+    private final String schedule = "/schedules/" + jobs.type;
+    private final Instant start = CLOCK.instant();
+
+    @AfterEach
+    void deleteSchedule() {
+        SERVER.delete("/api/v1/jobs" + schedule);
+    }
+
+    @AfterAll
+    static void stop() {
+        SERVER.close();
+    }
+
+    private static JobService service() {
+        return TestServer.logs(SERVER.server()).analysis().jobs();
+    }
+
+    private void create(String settings) {
+        jobs.post("/schedules", "{'id':'" + jobs.type + "','type':'" + jobs.type + "'," + settings + "}")
+                .ok();
+    }
+
+    /** As an outage, or a clock that is set. */
+    private static void jump(Duration time) {
+        service().stop();
+        CLOCK.advance(time);
+        service().start();
+    }
+
+    private void pass(Duration time) {
+        jump(time);
+        Eventually.until(() -> jobs.get(schedule).path("next_ms").asLong(Long.MAX_VALUE) > CLOCK.millis());
+    }
+
+    private List<String> ticks(long... seconds) {
+        return LongStream.of(seconds)
+                .mapToObj(each -> jobs.type + "@" + start.plusSeconds(each))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"skip,0", "one,1", "all,3"})
+    void missedTicksFollowThePolicyAndLateOnesArePublished(String policy, int kept) {
+        create("'cron':'* * * * * *','missed':'" + policy + "','missed_max':3,'late_ms_max':2000");
+        long outage = Duration.ofDays(400).toSeconds();
+        pass(Duration.ofSeconds(outage));
+        assertThat(jobs.ids())
+                .isEqualTo(
+                        ticks(LongStream.rangeClosed(outage - 1 - kept, outage).toArray()));
+        assertThat(jobs.get(schedule).path("last_missed_ms").asLong()).isEqualTo(CLOCK.millis() - (2 + kept) * 1000L);
+    }
+
+    @Test
+    void neitherAClockThatIsSetBackNorAPauseRepeatsOrAddsTicks() {
+        create("'cron':'* * * * * *'");
+        pass(Duration.ofSeconds(2));
+        pass(Duration.ofMinutes(-10));
+        assertThat(jobs.get(schedule).path("last_error").asText()).contains("clock");
+        pass(Duration.ofSeconds(601));
+        jobs.post(schedule + "/pause", "").ok();
+        pass(Duration.ofSeconds(5));
+        jobs.post(schedule + "/resume", "").ok();
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.ids()).isEqualTo(ticks(1, 2, 3, 9));
+    }
+
+    @Test
+    void aFormerLeaderCannotPublishWhatItHasReadBefore() {
+        create("'cron':'* * * * * *'");
+        service().stop();
+        CLOCK.advance(Duration.ofSeconds(1));
+        AtomicInteger phase = new AtomicInteger();
+        // It asks for the time between its read and its commit, and is held up there.
+        InstantSource holding = () -> {
+            boolean hasRead = StackWalker.getInstance()
+                    .walk(frames ->
+                            frames.anyMatch(frame -> frame.getMethodName().equals("advance")));
+            if (hasRead && phase.compareAndSet(0, 1)) {
+                Eventually.until(() -> phase.get() == 2);
+            } else if (Thread.currentThread().getName().endsWith("scheduler")) {
+                phase.compareAndSet(2, 3);
+            }
+            return CLOCK.instant();
+        };
+        LogProjectStore store = SERVER.store();
+        JobService deposed = new JobService(
+                new LogProjectStore(
+                        store.client(),
+                        store.catalogue(),
+                        store.settings(),
+                        store.capacity(),
+                        new LogAnalysisCounters(),
+                        holding.withZone(ZoneOffset.UTC)),
+                NOWHERE,
+                (_, _, _, _, _) -> {},
+                new JobService.Parts(Map::of, (_, _) -> false));
+        deposed.start();
+        try {
+            Eventually.until(() -> phase.get() == 1);
+            pass(Duration.ZERO);
+            phase.set(2);
+            Eventually.until(() -> phase.get() == 3);
+        } finally {
+            deposed.stop();
+        }
+        assertThat(jobs.ids()).isEqualTo(ticks(1));
+    }
+
+    @Test
+    void aTickHasThePayloadAsItWasGiven() {
+        String payload = "[12345678901234567890.123456789,1E+999,1.10,\"\\uD800\"]";
+        create("'cron':'* * * * * *','payload':" + payload);
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.receive().payload()).endsWith(payload + "}");
+    }
+
+    @Test
+    void ticksWaitForAFullQueue() {
+        create("'cron':'* * * * * *','missed':'all'");
+        jump(Duration.ofSeconds(72));
+        Eventually.untilAskingRarely(
+                () -> jobs.get(schedule).path("last_error").asText().contains("jobs.waiting_max"));
+        assertThat(jobs.ids()).hasSize(70);
+        jobs.queues.purge(jobs.name, PurgeScope.ALL);
+        pass(Duration.ZERO);
+        assertThat(jobs.ids()).isEqualTo(ticks(71, 72));
+    }
+
+    @Test
+    void jitterDelaysTheMessageAndKeepsTheTick() {
+        create("'cron':'* * * * * *','jitter_ms':86400000");
+        JsonNode times = jobs.get("/times?count=20&schedule=" + jobs.type).path("times");
+        assertThat(times.valueStream()
+                        .map(time -> time.path("due_ms").asLong()
+                                - time.path("tick_ms").asLong())
+                        .distinct())
+                .hasSize(20)
+                .allMatch(delay -> delay >= 0 && delay <= 86_400_000);
+        pass(Duration.ofSeconds(20));
+        assertThat(jobs.ids()).isEqualTo(ticks(LongStream.rangeClosed(1, 20).toArray()));
+        assertThat(jobs.queues.stats(jobs.name).delayed()).isGreaterThan(15);
+    }
+
+    private JsonNode cleanUp(String payload) {
+        SERVER.send("PUT", "/api/v1/jobs/schedules/CLEANUP_LOGS", "{\"payload\":" + payload + "}")
+                .ok();
+        return jobs.await(
+                        jobs.post("/schedules/CLEANUP_LOGS/run", "")
+                                .ok()
+                                .path("id")
+                                .asText(),
+                        "completed")
+                .path("result");
+    }
+
+    @Test
+    void cleanupRemovesWhatWasDeletedOnlyIfToldToAndAfterItsRetention() {
+        Map<String, Long> days = Map.of("week", 7L, "year", 365L, "ever", 0L);
+        days.forEach((name, retention) -> Stream.of("live-" + name, "gone-" + name)
+                .forEach(id -> {
+                    String project = "/api/v1/projects/" + id;
+                    SERVER.post(
+                                    "/api/v1/projects",
+                                    "{\"id\":\"" + id + "\",\"retention_ms\":"
+                                            + Duration.ofDays(retention).toMillis() + "}")
+                            .ok();
+                    String file = SERVER.post(project + "/files", "a line")
+                            .ok()
+                            .path("id")
+                            .asText();
+                    SERVER.delete(id.startsWith("gone") ? project : project + "/files/" + file)
+                            .ok();
+                }));
+        String told = "{\"deleted_days\":30}";
+        jump(Duration.ofDays(29));
+        assertThat(cleanUp(told).toString()).contains("\"projects\":0", "\"files\":0");
+        jump(Duration.ofDays(31));
+        assertThat(cleanUp("{}").toString()).contains("\"projects\":0", "\"files\":0");
+        assertThat(cleanUp(told).toString()).contains("\"projects\":1", "\"files\":1");
+
+        assertThat(jobs.get("/runs?type=CLEANUP_LOGS").path("data")).hasSize(2);
+        assertThat(SERVER.get("/api/v1/projects?deleted=true").ok().findValuesAsText("id"))
+                .containsExactly("gone-ever", "gone-year");
+        assertThat(SERVER.get("/api/v1/projects/live-week/files?deleted=true")
+                        .ok()
+                        .path("data"))
+                .isEmpty();
+    }
+
+    @Test
+    void aDefaultScheduleCanBeChangedAndItsJobRuns() {
+        String path = "/api/v1/jobs/schedules/PROCESS_RAW_METRICS";
+        SERVER.send("PUT", path, "{\"cron\":\"* * * * * *\",\"paused\":false}").ok();
+        jump(Duration.ofSeconds(1));
+        assertThat(jobs.await("PROCESS_RAW_METRICS@" + CLOCK.instant(), "completed")
+                        .path("result")
+                        .has("records"))
+                .isTrue();
+        SERVER.post(path + "/pause", "").ok();
+        assertThat(SERVER.delete(path).code()).isEqualTo("JOB_REFUSED");
+    }
+
+    @Test
+    @Tag("ci")
+    void theHealthCheckFailsWithTheReasonAndStoresNothingBeforeItIsUsed() {
+        SteppedClock clock = new SteppedClock();
+        try (LogServerFixture idle = LogServerFixture.start(clock, "jobs.defaults_paused=false")) {
+            assertThat(idle.get("/api/v1/jobs/schedules").ok().path("data")).hasSize(3);
+            assertThat(idle.client().rooms().blocking().list(JobService.ROOM)).isEmpty();
+            assertThat(idle.client().queues().blocking().list().toString()).doesNotContain("jobs");
+
+            idle.post(
+                            "/api/v1/projects/" + idle.newProject() + "/streaming/sources",
+                            "{\"id\":\"s\",\"type\":\"command\",\"command\":\"fail\"}")
+                    .ok();
+            Eventually.until(() -> idle.store().counters().failingSources.get() > 0);
+            Eventually.untilAskingRarely(() -> {
+                // A source does not count as failing while it is started again, so one check can pass.
+                clock.advance(Duration.ofMinutes(10));
+                return idle.get("/api/v1/jobs/runs?type=HEALTH_CHECK").text().contains("\"sources that fail: 1");
+            });
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package io.synap.server.extension.logs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.LogsBudgetTest;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.LogAnalysis;
+import io.synap.jobs.JobService;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.extension.storage.StorageBudget;
+import io.synap.logs.mining.worker.LogMiningWorker;
+import io.synap.server.Eventually;
+import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.lifecycle.TestServer;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class FullMemoryTest {
+    @Test
+    void aJobOfTheServerWaitsForMemoryAndKeepsItsAttempts() {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
+            JobService service = TestServer.logs(server.server()).analysis().jobs();
+            service.stop();
+            String type = "/api/v1/jobs/HEALTH_CHECK";
+            String id = server.post(type + "/run", "").ok().path("id").asText();
+            exceedReserve(server);
+
+            service.start();
+            Eventually.untilAskingRarely(() -> server.client()
+                            .queues()
+                            .blocking()
+                            .stats("{logs}:jobs:HEALTH_CHECK")
+                            .counts()
+                            .delivered()
+                    > 0);
+            long refusals = refusals();
+            Eventually.untilAskingRarely(() -> refusals() > refusals);
+            setMemoryMax(server, "64mb");
+
+            Eventually.untilAskingRarely(
+                    () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
+            JsonNode run = server.get("/api/v1/jobs/runs/" + id).ok();
+            assertThat(run.path("attempts").asInt()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void backlogAndJobsDrainWhileKeysFillTheMemory() {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.worker_threads=0")) {
+            JobService jobs = TestServer.logs(server.server()).analysis().jobs();
+            jobs.stop();
+            String id = server.post("/api/v1/jobs/CLEANUP_LOGS/run", "")
+                    .ok()
+                    .path("id")
+                    .asText();
+            String project = server.newProject();
+            server.post("/api/v1/projects/" + project + "/logs", LogsBudgetTest.lines(200))
+                    .ok();
+            fill(server);
+
+            jobs.start();
+            Eventually.untilAskingRarely(
+                    () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
+            try (var _ = new LogMiningWorker(
+                    server.client(), 1, 8 << 20, StorageBudget.UNKNOWN, new LogAnalysisCounters())) {
+                Eventually.until(() -> server.store().rooms(project).backlog().length() == 0);
+            }
+            assertThat(server.store().rooms(project).checkpoint().lines()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void removalsWorkWhileKeysFillTheMemory() {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
+            String project = "/api/v1/projects/" + server.newProject();
+            String file = server.post(project + "/files?wait=true", LogsBudgetTest.lines(20))
+                    .ok()
+                    .path("id")
+                    .asText();
+            String analysis = server.post(project + "/analyses", "{\"wait\":true}")
+                    .ok()
+                    .path("id")
+                    .asText();
+            server.post("/api/v1/jobs", "{\"type\":\"t\",\"handler\":\"worker\"}")
+                    .ok();
+
+            fill(server);
+            server.send("PUT", project, "{\"retention_bytes\":200000}").ok();
+            for (String path : List.of(
+                    project + "/analyses/" + analysis,
+                    project + "/files/" + file + "?hard=true",
+                    "/api/v1/jobs/t",
+                    project + "?hard=true")) {
+                fill(server);
+                assertThat(server.delete(path).toString()).as(path).startsWith("200");
+            }
+        }
+    }
+
+    @Test
+    void aChannelWithoutItsQueuePreventsNeitherTheStartNorItsDeletion() {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
+            String channels = "/api/v1/projects/shop/alerts/channels";
+            server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
+            server.post(channels, "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"alerts\"}")
+                    .ok();
+            LogAnalysis analysis = TestServer.logs(server.server()).analysis();
+            analysis.stop();
+            server.client().queues().blocking().forceDelete("{logs}:notifications:shop:ops");
+            exceedReserve(server);
+
+            analysis.start();
+
+            assertThat(server.delete(channels + "/ops").ok().path("deleted").asBoolean())
+                    .isTrue();
+        }
+    }
+
+    private static void exceedReserve(LogServerFixture server) {
+        IntStream.range(0, 60).forEach(i -> server.client().kv().blocking().set("k" + i, "x".repeat(500_000)));
+        setMemoryMax(server, "16mb");
+    }
+
+    private static void fill(LogServerFixture server) {
+        for (int bytes = 500_000; bytes > 0; ) {
+            boolean isFull = server.send("PUT", "/api/v1/kv/" + LogServerFixture.newId(), "x".repeat(bytes))
+                            .status()
+                    == 507;
+            bytes /= isFull ? 10 : 1;
+        }
+    }
+
+    private static void setMemoryMax(LogServerFixture server, String size) {
+        server.send("PUT", "/api/v1/config/memory.max", "{\"value\":\"" + size + "\"}")
+                .ok();
+    }
+
+    private static long refusals() {
+        return LimitHitCounter.MEMORY.count() + LimitHitCounter.MESSAGES_MEMORY.count();
+    }
+}

@@ -1,0 +1,59 @@
+package io.synap.server.extension.logs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.extension.LogServerFixture;
+import io.synap.logs.query.index.IndexSearch;
+import io.synap.logs.query.index.SearchCriteria;
+import io.synap.extension.text.SnakeCaseJson;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+
+/** The index as Loki's API and the alerts use it. */
+class LogIndexTest {
+    private static final Duration TIME = Duration.ofMinutes(1);
+    private static final long START = 1_700_000_000_000_000_000L;
+
+    private final LogServerFixture server = LogServerFixture.shared();
+    private final String project = server.newProject();
+
+    @Test
+    void streamsAreReadInTheOrderOfTime() {
+        String push = """
+            {"streams": [
+              {"stream": {"app": "a"}, "values": [["%d", "third timeout"], ["%d", "first timeouts"]]},
+              {"stream": {"app": "b"}, "values": [["%d", "second"], ["%d", "fourth timeout"]]}]}
+            """.formatted(START + 3, START + 1, START + 2, START + 4);
+        assertThat(server.post("/loki/api/v1/push", push, "X-Scope-OrgID", project, "Content-Type", "application/json")
+                        .status())
+                .isEqualTo(204);
+        new SearchFixture(server, project).await(4);
+
+        assertThat(read(labels -> true, List.of(), false))
+                .containsExactly("a first timeouts", "b second", "a third timeout", "b fourth timeout");
+        assertThat(read(labels -> "a".equals(labels.get("app")), List.of("d time"), true))
+                .containsExactly("a third timeout");
+        assertThat(server.index()
+                        .count(project, SnakeCaseJson.MAPPER.createObjectNode().put("q", "timeout"), TIME)
+                        .value())
+                .isEqualTo(2);
+    }
+
+    private List<String> read(
+            Predicate<SortedMap<String, String>> streams, List<String> substrings, boolean newestFirst) {
+        List<String> all = new ArrayList<>();
+        try (IndexSearch search =
+                server.index().search(SearchCriteria.ofStreams(project, START, START + 5, streams, substrings), TIME)) {
+            search.read(
+                    newestFirst,
+                    null,
+                    (record, _) -> all.add(
+                            record.labels().get("app") + " " + record.entry().body()));
+        }
+        return all;
+    }
+}

@@ -1,0 +1,357 @@
+package io.synap.server.extension.monitoring;
+
+import static io.synap.server.extension.monitoring.ApiTrafficFixture.DAY;
+import static io.synap.server.extension.monitoring.ApiTrafficFixture.HOUR;
+import static io.synap.server.extension.monitoring.ApiTrafficFixture.MINUTE;
+import static io.synap.server.extension.monitoring.ApiTrafficFixture.SERVER;
+import static io.synap.server.extension.monitoring.ApiTrafficFixture.now;
+import static io.synap.server.extension.monitoring.ApiTrafficFixture.request;
+import static io.synap.server.extension.monitoring.ApiTrafficFixture.rows;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.alerting.AlertFixture;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.monitoring.window.EndpointMetricsRow;
+import io.synap.monitoring.window.RequestMetricFeed;
+import io.synap.monitoring.window.RequestRollupWorker;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.room.Trim;
+import io.synap.server.Eventually;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Records of requests become windows of three levels, which the routes list and add up. */
+@Timeout(60)
+class RequestWindowsTest {
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    private final ApiTrafficFixture traffic = new ApiTrafficFixture();
+    private final String id = traffic.project.id;
+
+    @AfterAll
+    static void disconnect() {
+        HTTP.shutdownNow();
+    }
+
+    @AfterEach
+    void delete() {
+        traffic.close();
+    }
+
+    private List<String> counts(String size) {
+        return rows(traffic.get("metrics", "order=asc&windowSize=" + size), "trafficCount");
+    }
+
+    private JsonNode aggregate(long from, long to, String more) {
+        return traffic.get("metrics/aggregate", traffic.range(from, to) + more);
+    }
+
+    @Test
+    void aWindowHasTheMetricsOfItsEndpointWithoutAJob() {
+        traffic.room.append(List.of(
+                request(now(), "/a", 200, 100, "shop", "DE"),
+                request(now(), "/a", 404, 300, "shop", "DE"),
+                request(now(), "/a", 200, 300, "shop", "FR"),
+                request(now(), "/a", 503, 900, "shop", "")));
+        Eventually.untilAskingRarely(() -> traffic.status().equals("4 0 0 0"));
+
+        JsonNode list = traffic.get("metrics", "");
+        assertThat(Instant.parse(list.at("/data/0/windowStart").asText()).toEpochMilli())
+                .isEqualTo(traffic.start);
+        assertThat(list.at("/data/0/windowEnd").asText()).endsWith("T00:01:00.000Z");
+        assertThat(rows(list, "project", "service", "method", "endpoint")).containsExactly(id + " shop GET /a");
+        assertThat(rows(
+                        list,
+                        "trafficCount",
+                        "errorCount",
+                        "clientErrorCount",
+                        "errorRate",
+                        "requestSize",
+                        "responseSize"))
+                .containsExactly("4 1 1 0.25 40 400");
+        assertThat(rows(list, "avgLatency", "maxLatency", "apdex", "qualityScore"))
+                .containsExactly("400.0 900.0 0.5 37.5");
+        assertThat(rows(traffic.get("countries", "endpoint__startswith=/a"), "country", "trafficCount", "share"))
+                .containsExactly("DE 2 0.5", "null 1 0.25", "FR 1 0.25");
+        assertThat(rows(traffic.get("countries", "service=other"))).isEmpty();
+    }
+
+    @Test
+    void aLateRecordCountsInItsOwnMinuteHourAndDay() {
+        traffic.at(DAY - MINUTE);
+        traffic.send(1, "/a", 200, 1);
+        traffic.at(DAY + 5 * MINUTE);
+        traffic.send(
+                request(traffic.start + DAY - 1, "/a", 200, 1),
+                request(traffic.start + DAY, "/a", 200, 1),
+                request(now() - 10 * MINUTE - 1, "/a", 200, 1),
+                request(now() + MINUTE + 1, "/a", 200, 1));
+
+        assertThat(traffic.status()).isEqualTo("3 1 1 0");
+        // While they are open, partly sealed, and all sealed.
+        for (long time : List.of(DAY + 5 * MINUTE, DAY + 10 * MINUTE, DAY + 20 * MINUTE, 2 * DAY + HOUR)) {
+            traffic.at(time);
+            traffic.process();
+            for (String size : List.of("60", "1h", "86400000")) {
+                assertThat(counts(size)).as(size + " at " + time).containsExactly("2", "1");
+            }
+        }
+        assertThat(traffic.project
+                        .rooms
+                        .rooms()
+                        .info(ProjectRooms.windows("open", id))
+                        .length())
+                .isOne();
+    }
+
+    @Test
+    void aClockThatIsADayAheadForAMomentMakesNoLaterRecordLate() {
+        traffic.send(1, "/a", 200, 1);
+        AlertFixture.CLOCK.advance(Duration.ofDays(1));
+        traffic.process();
+        traffic.at(MINUTE);
+        traffic.send(1, "/a", 200, 1);
+
+        assertThat(traffic.status()).isEqualTo("2 0 0 0");
+    }
+
+    @Test
+    void aBacklogMakesNoRecordLateAndRemovedBatchesAreCounted() {
+        ApiTrafficFixture.windows().stop();
+        for (int hour = 0; hour < 5; hour++) {
+            traffic.at(hour * HOUR);
+            traffic.room.append(List.of(request(now() - MINUTE, "/a", 200, 1)));
+        }
+        assertThat(traffic.get("metrics/status", "").at("/data/0/lag_ms").asLong())
+                .isGreaterThan(3 * HOUR);
+        var _ = traffic.project.rooms.rooms().trim(traffic.room.name(), new Trim.KeepEvents(3));
+        ApiTrafficFixture.windows().start();
+        traffic.process();
+
+        assertThat(traffic.status()).isEqualTo("3 0 0 2");
+        assertThat(counts("1h")).containsExactly("1", "1", "1");
+    }
+
+    @Test
+    void aRangeIsExactAndWidensOnlyWhereItsMinutesAreGone() {
+        for (long time : List.of(HOUR + 10 * MINUTE, HOUR + 50 * MINUTE, 5 * HOUR, DAY + HOUR, 2 * DAY + MINUTE)) {
+            traffic.at(time);
+            traffic.send(1, "/a", 200, 1);
+        }
+        JsonNode exact = aggregate(HOUR + 30 * MINUTE, 2 * DAY + 2 * MINUTE, "&windowSize=1d");
+        assertThat(rows(exact, "trafficCount")).containsExactly("2", "1", "1");
+        assertThat(exact.at("/total/windowStart").asText()).endsWith("T01:30:00.000Z");
+        assertThat(rows(aggregate(HOUR, 2 * HOUR, "&windowSize=20m"), "trafficCount", "p50Latency"))
+                .containsExactly("1 1.0", "0 null", "1 1.0");
+
+        traffic.at(2 * DAY + 3 * HOUR);
+        assertThat(traffic.process().removedWindows()).isEqualTo(2);
+        JsonNode wider = aggregate(HOUR + 30 * MINUTE, 6 * HOUR, "");
+        assertThat(wider.at("/total/trafficCount").asLong()).isEqualTo(3);
+        assertThat(wider.path("metadata").toString()).contains("T01:00:00.000Z", "\"partial\":false", "hour");
+        assertThat(aggregate(HOUR, 2 * HOUR, "&windowSize=1m")
+                        .at("/metadata/partial")
+                        .asBoolean())
+                .isTrue();
+        assertThat(aggregate(2 * HOUR, 6 * HOUR, "&windowSize=1m")
+                        .at("/metadata/partial")
+                        .asBoolean())
+                .isFalse();
+    }
+
+    @Test
+    void aScanOfPathsLeavesTheRealEndpointsTheirPlaces() {
+        traffic.send(IntStream.range(0, 700)
+                .mapToObj(i -> request(now(), "/scan" + i, 404, 1))
+                .toList());
+        traffic.send(5, "/real", 200, 1);
+
+        JsonNode top = traffic.get("endpoints", "limit=2");
+        assertThat(rows(top, "endpoint", "trafficCount")).containsExactly("(other) 201", "/real 5");
+        assertThat(top.at("/metadata/total").asInt()).isEqualTo(501);
+        assertThat(aggregate(0, DAY, "").at("/total/trafficCount").asInt()).isEqualTo(705);
+    }
+
+    @Test
+    void listsFilterAndOrderByDecimals() {
+        traffic.send(request(now(), "/a", 200, 9), request(now(), "/b", 500, 80), request(now(), "/c", 200, 700));
+
+        assertThat(rows(traffic.get("endpoints", "order_by=p95Latency&order=desc"), "endpoint"))
+                .containsExactly("/c", "/b", "/a");
+        assertThat(rows(traffic.get("metrics", "p99Latency__gt=9.5&errorRate=0"), "endpoint"))
+                .containsExactly("/c");
+        String cursor = traffic.get("metrics", "order_by=maxLatency&limit=1")
+                .at("/metadata/cursor")
+                .asText();
+        assertThat(rows(traffic.get("metrics", "order_by=maxLatency&cursor=" + cursor), "endpoint"))
+                .containsExactly("/b", "/c");
+        assertThat(aggregate(0, HOUR, "&endpoint=/b").at("/total/errorRate").asDouble())
+                .isOne();
+    }
+
+    @Test
+    void wrongArgumentsAreRefusedWithTheReason() {
+        Map.of(
+                        "windowSize=90", "whole minutes",
+                        "windowSize=0", "whole minutes",
+                        "windowSize=99999999999d", "whole minutes",
+                        "startDate=2030-02-30", "startDate must be",
+                        "startDate=-1", "1970",
+                        "startDate=5&endDate=5", "before endDate",
+                        "startDate=0&windowSize=1m", "at most 1500 windows",
+                        "colour__eq=red", "no field")
+                .forEach((query, reason) -> assertThat(
+                                traffic.ask("metrics/aggregate", query).toString())
+                        .startsWith("400")
+                        .contains(reason));
+        assertThat(traffic.ask("metrics", "windowSize=5m").text()).contains("1m, 1h or 1d");
+        assertThat(traffic.ask("metrics", "errorRate__gt=x").text()).contains("must be a number");
+        assertThat(SERVER.get("/api/v1/monitor/metrics?project=absent").code()).isEqualTo("PROJECT_NOT_FOUND");
+    }
+
+    /** Two consumers without a common lock are what a change of the leader can cause. */
+    @Test
+    void severalConsumersCountEachRecordOnce() throws Exception {
+        RequestRollupWorker other = new RequestRollupWorker(SERVER.store());
+        other.start();
+        try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
+            for (int round = 0; round < 40; round++) {
+                traffic.at(round * 7L * MINUTE);
+                traffic.room.append(Collections.nCopies(500, request(now(), "/a", 200, 1)));
+                List<Callable<Boolean>> both = Stream.of(other, ApiTrafficFixture.windows())
+                        .<Callable<Boolean>>map(each -> () -> succeeds(each))
+                        .toList();
+                for (Future<Boolean> each : threads.invokeAll(both)) {
+                    each.get();
+                }
+            }
+        } finally {
+            other.stop();
+        }
+        Eventually.until(() -> succeeds(ApiTrafficFixture.windows()));
+
+        assertThat(traffic.status()).isEqualTo("20000 0 0 0");
+        assertThat(counts("1m")).hasSize(40).containsOnly("500");
+        assertThat(counts("1d")).containsExactly("20000");
+    }
+
+    private boolean succeeds(RequestRollupWorker consumer) {
+        try {
+            consumer.process(id);
+            return true;
+        } catch (SynapClientException refused) {
+            assertThat(refused.code()).isIn("EVENT_ID_TOO_SMALL", "EVENT_NOT_FOUND");
+            return false;
+        }
+    }
+
+    @Test
+    void aProjectThatIsCreatedAgainHasNoWindows() {
+        traffic.send(1, "/a", 200, 1);
+        traffic.at(2 * DAY);
+        traffic.process();
+        traffic.close();
+        assertThat(traffic.project.rooms.rooms().list(ProjectRooms.PREFIX).map(RoomInfo::room))
+                .noneMatch(room -> room.endsWith("-windows:" + id));
+
+        SERVER.store().save(SERVER.store().newProject(id));
+        traffic.send(2, "/b", 200, 1);
+        assertThat(counts("1d")).containsExactly("2");
+    }
+
+    @Test
+    void theStreamSendsTheSeriesThatHaveChanged() throws Exception {
+        traffic.send(request(now() - MINUTE, "/old", 200, 1), request(now(), "/a", 200, 1));
+        try (Stream<String> lines =
+                open(SERVER, "/api/v1/monitor/metrics/stream?endpoint__ne=/hidden&project__in=" + id)) {
+            Iterator<String> events =
+                    lines.filter(line -> line.contains("\"metric-update\"")).iterator();
+            assertThat(events.next()).contains("\"endpoint\":\"/a\",\"trafficCount\":1,");
+
+            traffic.send(request(now(), "/hidden", 200, 1), request(now(), "/b", 200, 1));
+            assertThat(events.next()).contains("\"endpoint\":\"/b\",\"trafficCount\":1,");
+            traffic.send(request(now() - MINUTE, "/old", 200, 1));
+            assertThat(events.next()).contains("\"endpoint\":\"/old\",\"trafficCount\":2,");
+        }
+        assertThat(SERVER.get("/api/v1/monitor/metrics/stream?project=absent").code())
+                .isEqualTo("PROJECT_NOT_FOUND");
+    }
+
+    /** The rows of an answer stay on the heap while a client does not read. */
+    @Test
+    void aFeedReturnsFewRowsAtOnceAndMissesNoChange() {
+        List<HttpRequestRecord> records = IntStream.range(0, 250)
+                .mapToObj(i -> request(now(), "/" + i, 200, 1))
+                .toList();
+        RequestMetricFeed feed = new RequestMetricFeed(SnakeCaseJson.MAPPER.createObjectNode(), id::equals);
+        Map<String, Long> counts = new HashMap<>();
+        for (int call = 0; call < 6; call++) {
+            if (call < 2) {
+                traffic.send(records);
+            }
+            List<EndpointMetricsRow> rows = feed.changes(SERVER.store());
+            assertThat(rows).hasSize(call % 3 == 2 ? 50 : 100);
+            rows.forEach(row -> counts.put(row.endpoint().route(), row.figures().count()));
+        }
+        assertThat(counts.values()).hasSize(250).containsOnly(2L);
+        assertThat(feed.changes(SERVER.store())).isEmpty();
+
+        traffic.close();
+        SERVER.store().save(SERVER.store().newProject(id));
+        for (int commit = 0; commit < 2; commit++) {
+            traffic.send(1, "/again" + commit, 200, 1);
+        }
+        assertThat(feed.changes(SERVER.store())).hasSize(2);
+    }
+
+    @Test
+    void theTailOfAllProjectsFindsFurtherOnesAndOutlastsADeletedOne() throws Exception {
+        // A tail starts at a time, so its clock must run.
+        LogServerFixture server = LogServerFixture.shared();
+        String first = server.newProject();
+        String later = LogServerFixture.newId();
+        try (Stream<String> lines =
+                open(server, "/api/v1/logs/stream?body__ne=noise&project__in=" + first + "," + later)) {
+            Iterator<String> events =
+                    lines.filter(line -> line.contains("\"log-update\"")).iterator();
+            server.post("/api/v1/projects/" + first + "/logs", "noise\none").ok();
+            assertThat(events.next()).contains("\"body\":\"one\"").doesNotContain("cursor");
+
+            server.delete("/api/v1/projects/" + first + "?hard=true").ok();
+            server.store().save(server.store().newProject(later));
+            server.post("/api/v1/projects/" + later + "/logs", "two").ok();
+            assertThat(events.next()).contains("\"body\":\"two\"", later);
+        }
+    }
+
+    private static Stream<String> open(LogServerFixture server, String path) throws Exception {
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create(server.url(path))).build();
+        return HTTP.send(request, BodyHandlers.ofLines()).body();
+    }
+}
