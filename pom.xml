@@ -22,7 +22,11 @@
     <module>replication</module>
     <module>client-java</module>
     <module>cli</module>
-    <module>analysis</module>
+    <module>extensions/api</module>
+    <module>extensions/logs</module>
+    <module>extensions/jobs</module>
+    <module>extensions/api-monitoring</module>
+    <module>extensions/alerting</module>
     <module>server</module>
     <module>middleware-java</module>
     <module>docs/examples</module>
@@ -151,7 +155,27 @@
       </dependency>
       <dependency>
         <groupId>io.synap</groupId>
+        <artifactId>synap-extension-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.synap</groupId>
         <artifactId>synap-analysis</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.synap</groupId>
+        <artifactId>synap-jobs</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.synap</groupId>
+        <artifactId>synap-api-monitoring</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.synap</groupId>
+        <artifactId>synap-alerting</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -732,11 +756,11 @@
         <module>console/parser</module>
       </modules>
     </profile>
-    <!-- mvn -Pmodel -pl model -am package: the embedding model for the search by meaning, in model/target/lib. -->
+    <!-- mvn -Pmodel -pl extensions/embeddings -am package: the embedding model for semantic search, in model/target/lib. -->
     <profile>
       <id>model</id>
       <modules>
-        <module>model</module>
+        <module>extensions/embeddings</module>
       </modules>
     </profile>
     <!-- mvn -Pcoverage verify: one report for all modules in tests/structure/target/coverage. -->

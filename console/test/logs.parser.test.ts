@@ -9,7 +9,7 @@ import { test } from './browser';
 import { createProject, records, shopLog, upload } from './logs';
 
 const CHECKOUT = join(import.meta.dirname, '../..');
-const JAVA_TESTS = join(CHECKOUT, 'analysis/src/test/java/io/synap/logs/parse');
+const JAVA_TESTS = join(CHECKOUT, 'extensions/logs/src/test/java/io/synap/logs/parse');
 const LOGHUB = process.env.LOGHUB ?? join(CHECKOUT, '../shared/data/loghub');
 /** A header is settled after 500 lines. */
 const LOGHUB_LINES = process.env.LOGHUB ? Infinity : 600;

@@ -7,10 +7,16 @@
     <groupId>io.synap</groupId>
     <artifactId>synap</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>synap-model</artifactId>
   <name>Synap embedding model</name>
-  <description>An embedding model for the search by meaning. Only the profile model has this module.</description>
+  <description>An embedding model for semantic search. Only the profile model has this module.</description>
+
+  <properties>
+    <!-- The folder for the setting logs.model_folder. -->
+    <model.folder>${project.basedir}/../../model/target/lib</model.folder>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -38,14 +44,13 @@
     </dependency>
   </dependencies>
 
-  <!-- target/lib is the folder for the setting logs.model_folder. -->
   <build>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <outputDirectory>${project.build.directory}/lib</outputDirectory>
+          <outputDirectory>${model.folder}</outputDirectory>
         </configuration>
       </plugin>
       <plugin>
@@ -55,6 +60,14 @@
           <excludeGroupIds>org.jspecify</excludeGroupIds>
           <stripVersion>true</stripVersion>
         </configuration>
+        <executions>
+          <execution>
+            <id>lib</id>
+            <configuration>
+              <outputDirectory>${model.folder}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
     <finalName>synap-model</finalName>

@@ -7,12 +7,17 @@
     <groupId>io.synap</groupId>
     <artifactId>synap</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>synap-analysis</artifactId>
   <name>Synap log analysis</name>
   <description>Reads logs and finds the patterns of their messages.</description>
 
   <dependencies>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-extension-api</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.synap</groupId>
       <artifactId>synap-client</artifactId>
@@ -28,10 +33,6 @@
     <dependency>
       <groupId>at.yawk.lz4</groupId>
       <artifactId>lz4-java</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.maxmind.db</groupId>
-      <artifactId>maxmind-db</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.lucene</groupId>
@@ -52,10 +53,6 @@
     <dependency>
       <groupId>dev.langchain4j</groupId>
       <artifactId>langchain4j-open-ai</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.cronutils</groupId>
-      <artifactId>cron-utils</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.re2j</groupId>

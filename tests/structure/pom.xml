@@ -33,7 +33,23 @@
     </dependency>
     <dependency>
       <groupId>io.synap</groupId>
+      <artifactId>synap-extension-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
       <artifactId>synap-analysis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-jobs</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-api-monitoring</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-alerting</artifactId>
     </dependency>
     <dependency>
       <groupId>io.synap</groupId>

@@ -12,9 +12,7 @@ import java.util.List;
 public record ApiMonitorSettings(
         List<String> paths,
         String project,
-        long retentionBytes,
         String geoHeader,
         String geoFile,
         RollupSettings windows) {
-    public static final ApiMonitorSettings NONE = new ApiMonitorSettings(List.of(), "", 0, "", "", RollupSettings.NONE);
 }

@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import io.synap.extension.text.TextTruncation;
 import com.cronutils.model.definition.CronDefinitionBuilder;
 import com.cronutils.model.field.CronField;
 import com.cronutils.model.field.CronFieldName;
@@ -11,7 +12,6 @@ import com.cronutils.model.field.expression.FieldExpression;
 import com.cronutils.model.field.expression.On;
 import com.cronutils.parser.CronParser;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.alerting.notification.AlertMatch;
 import java.time.DateTimeException;
 import java.time.DayOfWeek;
 import java.time.Duration;
@@ -124,7 +124,7 @@ final class CronExpression {
         // The parser ignores some text that it does not understand.
         for (String part : String.join(",", fields).split(",", -1)) {
             if (!PART.matcher(part).matches()) {
-                throw ExtensionRequest.invalid("cron has '" + AlertMatch.line(part)
+                throw ExtensionRequest.invalid("cron has '" + TextTruncation.line(part)
                         + "'; a field is a list of *, values and ranges, each with an optional /step");
             }
         }

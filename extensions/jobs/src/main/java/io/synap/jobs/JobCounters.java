@@ -1,18 +1,23 @@
 package io.synap.jobs;
 
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.metrics.MetricCollector;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ObjLongConsumer;
 
 /** What jobs have done while this server could write, for the metrics. Thread-safe. */
-public final class JobCounters {
+public final class JobCounters implements ExtensionMetrics {
+    /** It has values from the start, so that the metrics exist before the first job. */
+    private static final String FIRST_TYPE = "HEALTH_CHECK";
+
     /** By type and status. */
     public final Map<String, Map<String, LongAdder>> processed = new ConcurrentHashMap<>();
     /** By type. */
     public final Map<String, Long> waiting = new ConcurrentHashMap<>();
     /** Gets the type and the milliseconds of the last attempt of each job. */
-    public volatile ObjLongConsumer<String> durations = (_, _) -> {};
+    private volatile ObjLongConsumer<String> durations = (_, _) -> {};
 
     /** @param millis negative if the job has never started */
     public void ended(String type, String status, long millis) {
@@ -29,4 +34,22 @@ public final class JobCounters {
         processed.remove(type);
         waiting.remove(type);
     }
+
+@Override
+public void declare(Timers timers) { durations = timers.create(
+                "job_processing_duration_seconds",
+                "Duration of the last attempt of each job.", "type", processed.keySet()); }
+
+@Override
+public void collect(MetricCollector to) {
+to.counter("jobs_processed_total", "Jobs that have ended, by type and status.", points -> {
+            points.add(0, "type", FIRST_TYPE, "status", "completed");
+            processed.forEach((type, byStatus) ->
+                    byStatus.forEach((status, count) -> points.add(count, "type", type, "status", status)));
+        });
+        to.gauge("jobs_waiting_in_queue", "Jobs that wait for a worker, a delay or a retry.", points -> {
+            points.add(0, "type", FIRST_TYPE);
+            waiting.forEach((type, count) -> points.add(count, "type", type));
+        });
+}
 }

@@ -1,8 +1,8 @@
 package io.synap.jobs;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.CompletionNotifier;
-import io.synap.alerting.notification.AlertMatch;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.queue.StoredMessage;
 import java.util.List;
@@ -84,8 +84,8 @@ public record JobRun(
                 type,
                 "",
                 0,
-                AlertMatch.line(message.headers().getOrDefault(CORRELATION, "")),
-                AlertMatch.line(message.headers().getOrDefault(CAUSATION, "")),
+                TextTruncation.line(message.headers().getOrDefault(CORRELATION, "")),
+                TextTruncation.line(message.headers().getOrDefault(CAUSATION, "")),
                 message.publishedAt().toEpochMilli(),
                 "",
                 CompletionNotifier.Recipient.NOBODY,

@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.CompletionNotifier;
@@ -9,8 +10,6 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.alerting.notification.AlertArgumentParser;
-import io.synap.alerting.notification.AlertMatch;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.extension.text.SnakeCaseJson;
@@ -118,12 +117,12 @@ final class JobRunCommands {
         MaintenanceJobs.check(type, payload);
         String id = request.has("key") ? type.id() + ":" + key(request) : "job-" + UUID.randomUUID();
         CompletionNotifier.Recipient recipient = request.caller().recipient();
-        String given = AlertMatch.line(request.header("x-correlation-id"));
+        String given = TextTruncation.line(request.header("x-correlation-id"));
         PendingJob.Cause cause = new PendingJob.Cause(
                 schedule,
                 0,
-                AlertArgumentParser.line(request, JobRun.CORRELATION, given.isEmpty() ? recipient.requestId() : given),
-                AlertArgumentParser.line(request, JobRun.CAUSATION, recipient.requestId()),
+                request.line(JobRun.CORRELATION, given.isEmpty() ? recipient.requestId() : given),
+                request.line(JobRun.CAUSATION, recipient.requestId()),
                 recipient);
         long now = store.clock().millis();
         long due = now + request.integer("delay_ms", 0, 0, DELAY_MAX.toMillis());
@@ -155,7 +154,7 @@ final class JobRunCommands {
             throw ExtensionRequest.invalid("receipt must be that of a delivery, such as 17-1");
         }
         long percent = request.integer("progress", -1, 0, 100);
-        String note = AlertMatch.line(request.text("note", ""));
+        String note = TextTruncation.line(request.text("note", ""));
         JsonNode result = limited(request, "result", RESULT_BYTES_MAX);
         // The queue refuses the receipt of a worker that has lost the job.
         var _ = Caller.await(store.client()

@@ -1,7 +1,7 @@
 package io.synap.jobs;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.extension.command.CompletionNotifier;
-import io.synap.alerting.notification.AlertMatch;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.client.codec.Codec;
@@ -43,6 +43,7 @@ final class JobRunHistory {
     private static final Duration BACKOFF_MAX = Duration.ofHours(1);
     private static final Duration DEAD_RETENTION = Duration.ofDays(30);
 
+private final JobCounters counters;
     private final LogProjectStore store;
     private final JobSettings settings;
     private final CompletionNotifier reports;
@@ -50,10 +51,11 @@ final class JobRunHistory {
     private final BlockingQueues<byte[]> queues;
 
     /** @param touched gets a type that may be new, or that has a further job */
-    JobRunHistory(LogProjectStore store, CompletionNotifier reports, Consumer<String> touched) {
+    JobRunHistory(LogProjectStore store, JobSettings settings, JobCounters counters, CompletionNotifier reports, Consumer<String> touched) {
+this.settings = settings;
+this.counters = counters;
         this.touched = touched;
         this.store = store;
-        this.settings = store.settings().jobs();
         this.reports = reports;
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
@@ -224,7 +226,7 @@ final class JobRunHistory {
         return switch (event) {
             case "lease_expired" -> "the worker has not answered before its lease ended";
             case "nacked", "rejected" ->
-                AlertMatch.line(message.lastError()
+                TextTruncation.line(message.lastError()
                         .map(text -> type.runsInServer() ? text.replaceFirst("^[\\w.]+Exception: ", "") : text)
                         .orElse("the worker has " + event + " it"));
             default -> event.replace('_', ' ');
@@ -262,8 +264,7 @@ final class JobRunHistory {
         if (type.runsInServer() && run.is(JobRun.DEAD)) {
             LOG.warn("the job {} of the type {} has failed: {}", run.id(), type.id(), state.error());
         }
-        store.counters()
-                .jobs
+        counters
                 .ended(
                         run.type(),
                         state.status(),

@@ -27,12 +27,14 @@ final class JobRunTracker {
     private static final int PAGES_MAX = 200;
     private static final QueueStats.Counts NONE = new QueueStats.Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
+private final JobCounters counters;
     private final LogProjectStore store;
     private final JobRunHistory runs;
     private final QueuePollBackoff pollBackoff;
     private final BlockingQueues<byte[]> queues;
 
-    JobRunTracker(LogProjectStore store, JobRunHistory runs, QueuePollBackoff pollBackoff) {
+    JobRunTracker(LogProjectStore store, JobCounters counters, JobRunHistory runs, QueuePollBackoff pollBackoff) {
+this.counters = counters;
         this.pollBackoff = pollBackoff;
         this.store = store;
         this.runs = runs;
@@ -63,7 +65,7 @@ final class JobRunTracker {
 
     void pollQueue(JobStore.Contents contents, JobType type) {
         QueueStats before = runs.open(type);
-        store.counters().jobs.waiting.put(type.id(), before.depth() - before.inFlight());
+        counters.waiting.put(type.id(), before.depth() - before.inFlight());
         JobStore.Seen seen = seen(contents, type.id());
         Collection<JobRun> open = contents.runs(type.id(), JobStore.Group.OPEN);
         boolean hasChanged = !before.counts().equals(seen.counts())

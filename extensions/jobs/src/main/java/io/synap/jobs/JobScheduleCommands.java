@@ -12,7 +12,6 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
@@ -202,7 +201,7 @@ final class JobScheduleCommands {
                 request.text("time_zone", before.timeZone()),
                 request.has("payload") ? new String(SnakeCaseJson.write(payload), UTF_8) : before.payload(),
                 request.integer("jitter_ms", before.jitterMs(), 0, DAY_MILLIS),
-                AlertArgumentParser.choice(request, "missed", before.missed(), JobSchedule.POLICIES),
+                request.choice("missed", before.missed(), JobSchedule.POLICIES),
                 (int) request.integer("missed_max", before.missedMax(), 1, 1000),
                 request.integer("late_ms_max", before.lateMsMax(), 1000, DAY_MILLIS),
                 paused,

@@ -25,6 +25,7 @@ final class JobScheduler {
     /** A server that runs only for a moment stores nothing for the default schedules. */
     private static final Duration DEFAULTS_DELAY = Duration.ofMinutes(5);
 
+private final JobSettings settings;
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
@@ -33,7 +34,8 @@ final class JobScheduler {
     /** They count until a schedule with their id is stored. */
     private volatile List<JobSchedule> defaults = List.of();
 
-    JobScheduler(LogProjectStore store, JobStore jobStore, JobRunHistory runs) {
+    JobScheduler(LogProjectStore store, JobSettings settings, JobStore jobStore, JobRunHistory runs) {
+this.settings = settings;
         this.store = store;
         this.jobStore = jobStore;
         this.runs = runs;
@@ -46,7 +48,7 @@ final class JobScheduler {
                     .map(each -> JobSchedule.of(each.name(), each.name(), each.cron(), now)
                             .after(
                                     now + DEFAULTS_DELAY.toMillis(),
-                                    store.settings().jobs().defaultsPaused()))
+                                    settings.defaultsPaused()))
                     .toList();
         }
         return defaults;

@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,13 +25,8 @@ import java.util.stream.Stream;
  * The job subsystem: its commands and, on a writable server, the scheduler, the run history and the executor.
  * Thread-safe.
  */
-public final class JobService {
-    /** It exists from the first use of jobs on. */
-    public static final String ROOM = JobStore.ROOM;
+public final class JobService implements ExtensionService {
 
-    public static final List<String> BUILT_IN_QUEUES = Stream.of(BuiltInJobType.values())
-            .map(each -> JobType.queue(each.name()))
-            .toList();
 
     public static final List<LogCommand> COMMANDS = Stream.of(
                     JobTypeCommands.COMMANDS, JobRunCommands.COMMANDS, JobScheduleCommands.COMMANDS)
@@ -44,13 +39,12 @@ public final class JobService {
     /**
      * What the built-in jobs need of other features.
      *
-     * @param foldRequests returns the result of its job
      * @param removeProject removes a project with all it has, if it passes the test
      */
     public record Parts(
-            Supplier<Object> foldRequests, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
+            RequestRollupJob rollups, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
 
-    private final LogProjectStore store;
+private final JobCounters counters;
     private final JobStore jobStore;
     private final QueuePollBackoff pollBackoff =
             new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
@@ -62,27 +56,28 @@ public final class JobService {
 
     /** Starts nothing. */
     public JobService(
-            LogProjectStore store, OutboundTransport outboundTransport, CompletionNotifier reports, Parts parts) {
-        this.store = store;
+            LogProjectStore store, JobSettings settings, JobCounters counters, OutboundTransport outboundTransport, CompletionNotifier reports, Parts parts) {
+this.counters = counters;
         jobStore = new JobStore(store.client());
-        JobRunHistory runs = new JobRunHistory(store, reports, this::touched);
-        runTracker = new JobRunTracker(store, runs, pollBackoff);
+        JobRunHistory runs = new JobRunHistory(store, settings, counters, reports, this::touched);
+        runTracker = new JobRunTracker(store, counters, runs, pollBackoff);
         WebhookClient webhooks = new WebhookClient(
-                new AllowedHosts("jobs.webhook_hosts", store.settings().jobs().webhookHosts(), ErrorCode.JOB_REFUSED),
+                new AllowedHosts("jobs.webhook_hosts", settings.webhookHosts(), ErrorCode.JOB_REFUSED),
                 outboundTransport,
                 store.clock());
         workers = new JobDispatcher(
                 store,
                 runs,
                 new JobExecutor(store, jobStore, runs, new MaintenanceJobs(store, jobStore, parts), webhooks));
-        JobScheduler scheduler = new JobScheduler(store, jobStore, runs);
+        JobScheduler scheduler = new JobScheduler(store, settings, jobStore, runs);
         scheduling = new PollingLoop("scheduler", scheduler::publishDue);
         JobRunCommands runCommands = new JobRunCommands(store, jobStore, runs);
         handlers.putAll(runCommands.handlers());
-        handlers.putAll(new JobTypeCommands(store, jobStore, runs, webhooks).handlers());
+        handlers.putAll(new JobTypeCommands(store, counters, jobStore, runs, webhooks).handlers());
         handlers.putAll(new JobScheduleCommands(store, jobStore, scheduler, runCommands, scheduling::wake).handlers());
     }
 
+    @Override
     public Map<LogCommand, ExtensionHandler> handlers() {
         return handlers;
     }
@@ -96,17 +91,19 @@ public final class JobService {
                 .toList();
     }
 
+    @Override
     public void start() {
         workers.start();
         watching.start();
         scheduling.start();
     }
 
+    @Override
     public void stop() {
         scheduling.stop();
         watching.stop();
         workers.stop();
-        store.counters().jobs.waiting.clear();
+        counters.waiting.clear();
     }
 
     private void touched(String type) {

@@ -4,5 +4,4 @@ import java.util.List;
 
 /** The settings of jobs; the server's section {@code jobs} explains them. Immutable. */
 public record JobSettings(List<String> webhookHosts, int waitingMax, int historyMax, boolean defaultsPaused) {
-    public static final JobSettings NONE = new JobSettings(List.of(), 1, 1, true);
 }

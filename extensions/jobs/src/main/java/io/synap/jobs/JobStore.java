@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import io.synap.extension.storage.ServerJobQueues;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -43,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A commit is one transaction with the messages that it publishes. The transaction watches the room, so the server refuses it
  * if another leader has written since the copy was read.
  */
-public final class JobStore {
-    public static final String ROOM = ProjectRooms.PREFIX + "jobs";
+final class JobStore {
+    static final String ROOM = ServerJobQueues.ROOM;
 
     /** That are on their way at once. */
     private static final int REMOVALS_MAX = 100;

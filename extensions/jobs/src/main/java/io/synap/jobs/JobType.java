@@ -1,5 +1,6 @@
 package io.synap.jobs;
 
+import io.synap.extension.storage.ServerJobQueues;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
 
@@ -9,7 +10,7 @@ import io.synap.extension.command.ProjectPermission;
  * @param url empty unless the handler is a webhook, as is {@code secret}
  * @param concurrency how many of its jobs the server executes at once
  */
-public record JobType(
+record JobType(
         String id,
         String handler,
         String description,
@@ -22,7 +23,7 @@ public record JobType(
         long createdMs)
         implements JobStore.Item {
     static final String BUILT_IN = "builtin";
-    public static final String WEBHOOK = "webhook";
+    static final String WEBHOOK = ServerJobQueues.WEBHOOK;
     static final String WORKER = "worker";
 
     static JobType of(String id, String handler, String description, String secret, long createdMs) {

@@ -7,7 +7,6 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
 import io.synap.logs.store.LogProjectStore;
@@ -77,12 +76,14 @@ final class JobTypeCommands {
 
     static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE);
 
+private final JobCounters counters;
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
     private final WebhookClient webhooks;
 
-    JobTypeCommands(LogProjectStore store, JobStore jobStore, JobRunHistory runs, WebhookClient webhooks) {
+    JobTypeCommands(LogProjectStore store, JobCounters counters, JobStore jobStore, JobRunHistory runs, WebhookClient webhooks) {
+this.counters = counters;
         this.store = store;
         this.jobStore = jobStore;
         this.runs = runs;
@@ -109,7 +110,7 @@ final class JobTypeCommands {
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
         String id = LogProjectStore.checkId("type of job", request.text("type"));
         request.caller().requireQueue(ProjectPermission.CONFIGURE, JobType.queue(id));
-        String handler = AlertArgumentParser.choice(request, "handler", "", List.of(JobType.WORKER, JobType.WEBHOOK));
+        String handler = request.choice("handler", "", List.of(JobType.WORKER, JobType.WEBHOOK));
         List<JobType> all = JobTypeRegistry.all(contents);
         if (RESERVED.contains(id) || all.stream().anyMatch(type -> type.id().equals(id))) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the name '" + id + "' of a type of job is taken");
@@ -136,7 +137,7 @@ final class JobTypeCommands {
         JobType type = new JobType(
                 before.id(),
                 before.handler(),
-                AlertArgumentParser.line(request, "description", before.description()),
+                request.line("description", before.description()),
                 isWebhook ? WebhookClient.url(request.text("url", before.url())) : "",
                 request.text("secret", before.secret()),
                 (int) request.integer("attempts_max", before.attemptsMax(), 1, 100),
@@ -178,7 +179,7 @@ final class JobTypeCommands {
         }
         contents.remove(JobStore.Seen.class, type.id());
         contents.remove(JobType.class, type.id());
-        store.counters().jobs.forget(type.id());
+        counters.forget(type.id());
         return ExtensionReply.of(Map.of("type", type.id(), "deleted", true));
     }
 

@@ -63,7 +63,7 @@ final class MaintenanceJobs {
     /** Returns the result. */
     Object run(BuiltInJobType job, JsonNode payload) throws IOException {
         return switch (job) {
-            case PROCESS_RAW_METRICS -> parts.foldRequests().get();
+            case PROCESS_RAW_METRICS -> parts.rollups().rollUp();
             case CLEANUP_LOGS -> cleanUp(payload);
             case HEALTH_CHECK -> checkHealth();
         };

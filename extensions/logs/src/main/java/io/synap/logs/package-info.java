@@ -1,4 +1,7 @@
-/** Log analysis as a whole: {@link io.synap.logs.LogAnalysis} joins its commands, sources and worker. */
+/**
+ * The log analysis extension. Start at {@link io.synap.logs.LogsExtension}.
+ * Each layer depends only on earlier ones: parse, store, mining, ingest, query, analysis, assistant, export, admin.
+ */
 @NullMarked
 package io.synap.logs;
 

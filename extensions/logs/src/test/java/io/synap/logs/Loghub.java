@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Assumptions;
 
 /** The sample logs of Loghub. Their licence is for research, so they are not part of this project. Thread-safe. */
 public final class Loghub {
-    private static final Path FOLDER = Path.of(System.getProperty("synap.loghub", "../../shared/data/loghub"))
+    private static final Path FOLDER = Path.of(System.getProperty("synap.loghub", "../../../shared/data/loghub"))
             .toAbsolutePath();
     private static final String MISSING = "The sample logs are missing: " + FOLDER.normalize()
             + " is not a folder, so the tests that read them are skipped."

@@ -1,5 +1,10 @@
 package io.synap.server.cli;
 
+import io.synap.extension.ExtensionContext;
+import io.synap.server.core.metrics.ExtensionMetricSource;
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.server.core.extension.ExtensionRegistry;
+import java.util.List;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.MetadataStore;
 import io.synap.extension.storage.StorageBudget;
@@ -12,7 +17,6 @@ import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.SynapClient;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.ExpositionFormat;
-import io.synap.server.core.metrics.LogAnalysisMetrics;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
@@ -59,13 +63,14 @@ final class LogWorkerCommand {
         SynapClient client = run.client();
         // A wrong login ends the command. Later failures are repeated.
         var _ = MetadataStore.projectIds(client);
-        LogAnalysisCounters counters = new LogAnalysisCounters();
+        List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
+LogAnalysisCounters counters = new ExtensionContext(metrics).get(LogAnalysisCounters.class);
         OutputObjectBuilder ready =
                 new OutputObjectBuilder().number("threads", threads).number("memory_bytes", memory);
         String text = "ready server=" + String.join(",", run.servers()) + " threads=" + threads + " memory="
                 + (memory >> 20) + "MB";
         if (run.has(METRICS)) {
-            String address = serve(ServerAddress.parse(run.get(METRICS), METRICS_PORT), counters);
+            String address = serve(ServerAddress.parse(run.get(METRICS), METRICS_PORT), new ExtensionMetricSource(metrics));
             ready.text("metrics", address);
             text += " metrics=" + address;
         }
@@ -78,9 +83,8 @@ final class LogWorkerCommand {
     }
 
     /** Returns the address, with the port that the system has chosen for 0. */
-    private static String serve(ServerAddress address, LogAnalysisCounters counters)
+    private static String serve(ServerAddress address, ExtensionMetricSource metrics)
             throws IOException, InterruptedException {
-        LogAnalysisMetrics metrics = new LogAnalysisMetrics(counters);
         Vertx vertx = Vertx.vertx(new VertxOptions()
                 .setEventLoopPoolSize(1)
                 .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)));

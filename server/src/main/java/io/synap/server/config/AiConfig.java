@@ -1,7 +1,6 @@
 package io.synap.server.config;
 
 import io.synap.extension.settings.AiSettings;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +59,7 @@ public record AiConfig(
         long cacheBytesMax) {
 
     /** A key in the environment adds the provider of its type, unless one has that type or name. Nothing chooses it. */
-    public AiSettings settings(Map<String, String> environment) {
+    public List<AiSettings.Provider> resolveProviders(Map<String, String> environment) {
         List<AiSettings.Provider> all = new ArrayList<>();
         providers.forEach((name, declared) -> all.add(declared.read(name, environment)));
         for (AiSettings.Type type : AiSettings.Type.values()) {
@@ -75,19 +74,9 @@ public record AiConfig(
                 all.add(new AiProvider(Map.of("type", name)).read(name, environment));
             }
         }
-        return new AiSettings(
-                List.copyOf(all),
-                defaultProviders,
-                specialAddresses,
-                Duration.ofMillis(timeoutMillis),
-                attempts,
-                Duration.ofMillis(retryDelayMillis),
-                breakerFailures,
-                Duration.ofSeconds(breakerSeconds),
-                Duration.ofSeconds(cacheSeconds),
-                cacheEntriesMax,
-                cacheBytesMax);
+        return List.copyOf(all);
     }
+
 
     List<SettingConflict> conflicts() {
         List<SettingConflict> all = new ArrayList<>();
@@ -95,7 +84,7 @@ public record AiConfig(
                 .ifPresent(
                         problem -> all.add(new SettingConflict(List.of("logs.ai.providers"), name + ": " + problem))));
         Optional<String> wrong = all.isEmpty() && !defaultProviders.isEmpty()
-                ? AiSettings.problem(defaultProviders, settings(Map.of()).providers())
+                ? AiSettings.problem(defaultProviders, resolveProviders(Map.of()))
                 : Optional.empty();
         wrong.ifPresent(problem ->
                 all.add(new SettingConflict(List.of("logs.ai.default_providers", "logs.ai.providers"), problem)));

@@ -1,6 +1,5 @@
 package io.synap.server.config;
 
-import io.synap.jobs.JobSettings;
 import java.util.List;
 
 /** The section {@code jobs}. */
@@ -30,7 +29,4 @@ public record JobsConfig(
                 about = "Whether the default schedules are paused, unless they were changed or have run.")
         boolean defaultsPaused) {
 
-    public JobSettings settings() {
-        return new JobSettings(webhookHosts, waitingMax, historyMax, defaultsPaused);
-    }
 }

@@ -1,8 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.monitoring.ApiMonitorSettings;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /** The section {@code monitor}: records of HTTP requests. */
@@ -40,13 +38,4 @@ public record MonitorConfig(
 
         WindowsConfig windows) {
 
-    public ApiMonitorSettings settings() {
-        return new ApiMonitorSettings(
-                paths,
-                project,
-                retentionBytes,
-                geoHeader.orElse("").toLowerCase(Locale.ROOT),
-                geoFile.orElse(""),
-                windows.settings());
-    }
 }

@@ -1,7 +1,5 @@
 package io.synap.server.config;
 
-import io.synap.monitoring.replay.ReplaySettings;
-import java.time.Duration;
 import java.util.List;
 
 /** The section {@code replay}: snapshots of requests, and their replay. */
@@ -55,17 +53,4 @@ public record ReplayConfig(
                 about = "Bytes of snapshots that a project keeps, at most an eighth of memory.max.")
         long retentionBytes) {
 
-    /** @param roomsBytesMax the memory for rooms; 0 for no limit */
-    public ReplaySettings settings(long roomsBytesMax) {
-        return new ReplaySettings(
-                allowedHosts,
-                blockedPaths,
-                Duration.ofMillis(timeoutMillis),
-                concurrentMax,
-                redaction.equals("personal"),
-                (int) bodyBytesMax,
-                snapshotsPerSecond,
-                Duration.ofHours(retentionHours),
-                roomsBytesMax == 0 ? retentionBytes : Math.min(retentionBytes, roomsBytesMax / 8));
-    }
 }

@@ -1,7 +1,5 @@
 package io.synap.server.config;
 
-import io.synap.monitoring.window.RollupSettings;
-import java.time.Duration;
 
 /** The section {@code monitor.windows}. */
 @ConfigSection("The windows into which the records are folded; see docs/api-metrics.md.")
@@ -33,12 +31,4 @@ public record WindowsConfig(
         @Setting(value = "32mb", range = "1mb..64gb", about = "Windows of a day that a project keeps.")
         long dayBytes) {
 
-    RollupSettings settings() {
-        return new RollupSettings(
-                Duration.ofMinutes(graceMinutes),
-                endpointsMax,
-                new RollupSettings.WindowRetention(Duration.ofDays(minuteDays), minuteBytes),
-                new RollupSettings.WindowRetention(Duration.ofDays(hourDays), hourBytes),
-                new RollupSettings.WindowRetention(Duration.ofDays(dayDays), dayBytes));
-    }
 }

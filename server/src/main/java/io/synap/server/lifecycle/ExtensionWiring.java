@@ -1,13 +1,13 @@
 package io.synap.server.lifecycle;
 
-import io.synap.extension.redaction.TextRedactor;
+import io.synap.server.lifecycle.extension.ExtensionCaller;
+import io.synap.extension.ExtensionContext;
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.server.core.extension.ExtensionRegistry;
+import io.synap.server.lifecycle.extension.ExtensionSettings;
+import java.util.List;
+import io.synap.extension.storage.StorageBudget;
 import io.synap.logs.export.share.SharePasswordHasher;
-import io.synap.logs.store.AnalysisSettings;
-import io.synap.logs.store.IndexSettings;
-import io.synap.extension.settings.LinkSettings;
-import io.synap.logs.store.LogAnalysisSettings;
-import io.synap.alerting.notification.NotificationSettings;
-import io.synap.logs.store.SemanticSearchSettings;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
@@ -27,18 +27,18 @@ import io.synap.server.lifecycle.network.LogSourceSockets;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins log analysis with the server. Thread-safe. The analysis has an embedded endpoint of its own, so its calls
+ * Joins the extensions with the server. Thread-safe. They have an embedded endpoint of their own, so their calls
  * neither count in the metrics of commands nor hold up other clients in the process.
  */
 public final class ExtensionWiring implements AutoCloseable {
     private static final int SUBSCRIPTIONS_MAX = LiveTailService.TAILS_MAX + 1024;
 
+private final List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
     private final LogSourceSockets network;
     private final ExtensionHost service;
 
@@ -66,69 +66,19 @@ public final class ExtensionWiring implements AutoCloseable {
                 .limit(new LogsMemoryBudget.Limits(
                         config.storedBytesMax(), config.projectBytesMax(), config.projectCeilings()));
         network = new LogSourceSockets(node);
-        service = new ExtensionHost(
-                node,
-                config.enabled(),
-                settings(all, node.budget().familiesMaxBytes(), data),
-                network,
-                new HttpAndMailSender(network, config),
-                (by, subject, result, error) -> services().reports().ended(by, subject, result, error),
-                new AccountPasswords(),
+        ExtensionContext dependencies = new ExtensionContext(List.of(node.clock(), network, new HttpAndMailSender(network, config), new AccountPasswords(), (StorageBudget) name -> node.budget().logs().freeBytes(node, name), ExtensionCaller.over((by, subject, result, error) -> services().reports().ended(by, subject, result, error))));
+metrics.forEach(dependencies::add);
+ExtensionSettings.of(all, node.budget().familiesMaxBytes(), data).forEach(dependencies::add);
+service = new ExtensionHost(node, config.enabled(), dependencies,
                 () -> services().performance(),
                 config.uploadsMax(),
                 this::client);
     }
 
-    /**
-     * The settings in force in this process.
-     *
-     * @param roomsBytesMax the memory for rooms; 0 for no limit
-     */
-    public static LogAnalysisSettings settings(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
-        LogsConfig config = all.logs();
-        return new LogAnalysisSettings(
-                config.workerThreads(),
-                new SemanticSearchSettings(
-                        config.modelFolder().orElse(""),
-                        Math.min(config.vectorBytesMax(), config.heapBytes() / 3),
-                        config.knowledgeEntriesMax()),
-                TextRedactor.settings(config.redaction().equals("personal"), config.redactionPatterns()),
-                new NotificationSettings(
-                        config.webhookHosts(),
-                        config.mailRecipients(),
-                        config.smtpHost().isPresent()),
-                config.ai().settings(System.getenv()),
-                Math.min(config.memoryBytesMax(), config.heapBytes() / 8 * 5),
-                config.heapBytes(),
-                new IndexSettings(
-                        data.map(folder -> folder.resolve("log-index")),
-                        config.indexFreeBytesMin(),
-                        Duration.ofMillis(config.searchTimeoutMillis())),
-                Duration.ofDays(config.retentionDays()),
-                roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 4),
-                config.backlogBytesMax(),
-                config.requestBytesMax(),
-                config.uploadBytesMax(),
-                new AnalysisSettings(
-                        config.analysesMax(),
-                        Math.min(config.analysesBytesMax(), roomsBytesMax == 0 ? Long.MAX_VALUE : roomsBytesMax / 4)),
-                new LinkSettings(
-                        all.http().publicUrl().orElse("").replaceFirst("/$", ""),
-                        config.sharing(),
-                        Duration.ofDays(config.shareDaysMax())),
-                config.scanCommand().orElse(""),
-                config.scanIcap().orElse(""),
-                config.listenHost(),
-                config.allowedPorts(),
-                config.allowedFolders().stream().map(Path::of).toList(),
-                config.commands(),
-                config.allowedHosts(),
-                all.monitor().settings(),
-                all.replay().settings(roomsBytesMax),
-                all.jobs().settings());
-    }
 
-    public ExtensionHost service() {
+    List<ExtensionMetrics> metrics() { return metrics; }
+
+public ExtensionHost service() {
         return service;
     }
 
@@ -159,7 +109,7 @@ public final class ExtensionWiring implements AutoCloseable {
         return SynapClient.over(edge.newTransport(ClientIdentity.SERVER), new ClientOptions());
     }
 
-    /** The analysis executes no command after this method has returned. */
+    /** No extension executes a command after this method has returned. */
     @Override
     public void close() {
         service.close();

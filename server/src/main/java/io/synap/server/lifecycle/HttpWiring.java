@@ -1,5 +1,7 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.lifecycle.extension.ExtensionSettings;
+import io.synap.server.lifecycle.mcp.McpLogTools;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -174,9 +176,9 @@ final class HttpWiring implements ServerAdmin {
         WebSocketSettings sockets = webSockets(config.websocket());
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
         SseMetricsRecorder metrics = new SseCounters(telemetry.sse());
-        LogAnalysisSettings logs = ExtensionWiring.settings(config, 0, Optional.empty());
+        LogAnalysisSettings logs = ExtensionSettings.logs(config, 0, Optional.empty());
         McpSettings tools =
-                new McpSettings(config.logs().enabled(), logs.links().publicUrl(), logs.redaction());
+                new McpSettings(config.logs().enabled(), logs.links().publicUrl(), logs.redaction(), () -> McpLogTools.CATALOGUE);
         McpLongPollRegistry waits = new McpLongPollRegistry();
         return List.of(
                 loop -> new SseRoutes(loop, events, metrics),

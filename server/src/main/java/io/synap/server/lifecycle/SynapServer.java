@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.client.transport.AnswerThread;
 import io.synap.client.transport.Transport;
 import io.synap.replication.raft.RaftGroupClient;
@@ -15,7 +16,6 @@ import io.synap.server.core.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.EventLoopLagMetrics;
-import io.synap.server.core.metrics.LogAnalysisMetrics;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.performance.PerformanceMonitor;
@@ -284,7 +284,7 @@ public final class SynapServer {
         rooms.watch(storage, telemetry, config.metrics().namesMax());
         telemetry.add(new ChangeFeedMetrics(changes));
         telemetry.add(new SessionMetrics(storage.engine()));
-        telemetry.add(new LogAnalysisMetrics(logs.service().counters()));
+        telemetry.add(new ExtensionMetricSource(logs.metrics()));
         telemetry.add(tls);
         telemetry.add(tracing);
     }

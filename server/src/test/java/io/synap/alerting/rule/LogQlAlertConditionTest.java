@@ -48,8 +48,7 @@ class LogQlAlertConditionTest {
                 AlertRuleType.QUERY, "", "unknown", Map.of(), List.of(), 0, threshold, "", query, "gt", 0, "", 0);
         AlertOrigin origin = new AlertOrigin(project, "r", "r", "info", new TreeMap<>(), List.of(), 0, 0);
         return TestServer.logs(server.server())
-                .analysis()
-                .alerts()
+                .runtime().get(AlertService.class)
                 .condition(new AlertRule(origin, trigger, 0, true, 0, 0, 0, 0))
                 .evaluate(new AlertCondition.EvaluationContext(
                         start + now * 1000L, start + last * 1000L, start + awake * 1000L, firing, 10))

@@ -259,4 +259,7 @@ public final class LogServerFixture implements AutoCloseable {
         client.close();
         restarting.close();
     }
+
+/** A service of an extension, its settings or its counters. */
+public <T> T component(Class<T> type) { return TestServer.logs(server()).runtime().get(type); }
 }

@@ -1,6 +1,6 @@
 package io.synap.server.extension;
 
-import io.synap.logs.LogAnalysis;
+import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.server.core.command.LogCommandCatalogue;
@@ -26,13 +26,13 @@ public record StubLogCommand(LogCommand command, String path) {
     @SuppressWarnings("unchecked")
     public void answers(LogServerFixture server, ExtensionHandler handler) {
         try {
-            Field handlers = LogAnalysis.class.getDeclaredField("handlers");
+            Field handlers = ExtensionRuntime.class.getDeclaredField("handlers");
             handlers.setAccessible(true);
             ((Map<LogCommand, ExtensionHandler>)
-                            handlers.get(TestServer.logs(server.server()).analysis()))
+                            handlers.get(TestServer.logs(server.server()).runtime()))
                     .put(command, handler);
         } catch (ReflectiveOperationException changed) {
-            throw new LinkageError("LogAnalysis has no field with its handlers", changed);
+            throw new LinkageError("ExtensionRuntime has no field with its handlers", changed);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.lifecycle.extension.ExtensionSettings;
 import static io.synap.server.extension.logs.FakeAiProvider.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -53,15 +54,15 @@ class AiKeysTest {
     void keyInTheEnvironmentOffersItsProviderAndChoosesNothing() {
         Map<String, String> keys = Map.of(
                 "OPENAI_API_KEY", "a", "ANTHROPIC_API_KEY", "b", "GEMINI_API_KEY", "c", "OPENROUTER_API_KEY", "d");
-        AiSettings found = load().logs().ai().settings(keys);
+        AiSettings found = ExtensionSettings.ai(load().logs().ai(), keys);
         assertThat(found.providers())
                 .extracting(each -> each.name() + "=" + each.key())
                 .containsExactly("openai=a", "anthropic=b", "gemini=c", "openrouter=d");
         assertThat(found.defaults()).isEmpty();
-        assertThat(load().logs().ai().settings(Map.of()).providers()).isEmpty();
+        assertThat(ExtensionSettings.ai(load().logs().ai(), Map.of()).providers()).isEmpty();
         SynapConfig declared =
                 load("logs.ai.providers={own: {type: gemini}, local: {type: compatible, url: 'http://localhost:1'}}");
-        assertThat(declared.logs().ai().settings(keys).providers())
+        assertThat(ExtensionSettings.ai(declared.logs().ai(), keys).providers())
                 .extracting(each -> each.name() + "=" + each.key())
                 .containsExactly("own=c", "local=", "openai=a", "anthropic=b", "openrouter=d");
     }
@@ -141,7 +142,7 @@ class AiKeysTest {
             server.close();
         }
         shown.add(config.toString());
-        shown.add(config.logs().ai().settings(Map.of()).toString());
+        shown.add(ExtensionSettings.ai(config.logs().ai(), Map.of()).toString());
         assertThat(String.join("\n", shown))
                 .contains("no access for [key]", "AI provider openai has opened", "key: '[redacted]'")
                 .doesNotContainIgnoringCase(SECRET);

@@ -48,8 +48,7 @@ final class ArchitectureTest {
                 "engine",
                 "replication",
                 "client",
-                "cli",
-                "analysis",
+                "cli", "extension", "logs", "jobs", "monitoring", "alerting",
                 "server",
                 "middleware",
                 "examples",
@@ -87,11 +86,27 @@ final class ArchitectureTest {
         moduleSeesOnly("examples", "client");
     }
 
-    @Test
-    void analysisSeesOnlyTheClient() {
-        // The errors of the client have the codes of the one table.
-        moduleSeesOnly("analysis", "client", "protocol.error");
-    }
+@Test
+void extensionsSeeOnlyTheirApiTheClientAndEarlierExtensions() {
+moduleSeesOnly("extension", "client", "protocol");
+moduleSeesOnly("analysis");
+moduleSeesOnly("logs", "extension", "client", "protocol", "analysis");
+moduleSeesOnly("jobs", "extension", "client", "protocol", "logs");
+moduleSeesOnly("monitoring", "extension", "client", "protocol", "logs", "jobs");
+moduleSeesOnly("alerting", "extension", "client", "protocol", "logs", "monitoring");
+}
+
+@Test
+void onlyTheLifecycleAndTheProgramImportAnExtension() {
+noClasses().that().resideInAPackage(packageOf("server")).and().resideOutsideOfPackages(packageOf("server.lifecycle"), packageOf("server.cli")).should().dependOnClassesThat().resideInAnyPackage(packageOf("logs"), packageOf("analysis"), packageOf("jobs"), packageOf("monitoring"), packageOf("alerting")).check(CLASSES);
+}
+
+@Test
+void aLayerOfLogAnalysisSeesOnlyEarlierLayers() {
+List<String> allowed = new ArrayList<>(List.of("extension", "client", "protocol", "analysis"));
+for (String layer : List.of("parse", "store", "mining", "ingest", "query", "analysis", "assistant", "export", "admin")) {
+moduleSeesOnly("logs." + layer, allowed.toArray(String[]::new));
+allowed.add("logs." + layer); } }
 
     @Test
     void benchIsUsedByNobodyAndSeesOnlyProtocolAndTheClient() {

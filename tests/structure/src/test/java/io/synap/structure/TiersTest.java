@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,7 +43,7 @@ final class TiersTest {
         engine/src/test/java/ExpiryTest.java | @Tag("slow")             | the tags are
         engine/src/test/java/ExpiryTest.java | @Disabled                | switch
         engine/src/test/java/ExpiryTest.java | @EnabledIfSystemProperty | switch
-        model/src/test/java/EncoderTest.java | @Tag("ci")               | its module
+        extensions/embeddings/src/test/java/EncoderTest.java | @Tag("ci") | its module
         other/src/test/java/OtherTest.java   | @Tag("nightly")          | its module
         """)
     void aTestWithoutATierIsFound(String place, String annotation, String advice) throws IOException {
@@ -94,12 +95,13 @@ final class TiersTest {
         return advice;
     }
 
-    /** The profile of an optional module has the name of its folder. */
+    /** An optional module runs if the nightly script activates its profile. */
     private static boolean isRun(String module, boolean isNightly) throws IOException {
         String pom = read("pom.xml");
+Matcher profile = Pattern.compile("<id>(\\w+)</id>\\s*<modules>\\s*<module>" + module + "<").matcher(pom);
         return pom.substring(0, pom.indexOf("</modules>")).contains("<module>" + module + "</module>")
                 || (isNightly
-                        && read(".ci/nightly").contains("-P" + Path.of(module).getFileName()));
+                        && profile.find() && read(".ci/nightly").contains("-P" + profile.group(1)));
     }
 
     private static String read(String place) throws IOException {

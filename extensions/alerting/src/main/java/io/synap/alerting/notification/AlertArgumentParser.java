@@ -5,7 +5,6 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.store.MetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -18,42 +17,9 @@ public final class AlertArgumentParser {
 
     private AlertArgumentParser() {}
 
-    /** A short text without line breaks. */
-    public static String line(ExtensionRequest request, String name, String otherwise) {
-        return line(name, request.text(name, otherwise));
-    }
 
-    private static String line(String name, String text) {
-        if (!AlertMatch.line(text).equals(text)) {
-            throw ExtensionRequest.invalid(
-                    name + " must be one line of at most 240 bytes, without control characters");
-        }
-        return text;
-    }
 
-    /** One of some words. */
-    public static String choice(ExtensionRequest request, String name, String otherwise, List<String> words) {
-        String word = request.text(name, otherwise);
-        if (!words.contains(word)) {
-            throw ExtensionRequest.invalid(name + " must be one of " + String.join(", ", words));
-        }
-        return word;
-    }
 
-    /** An array of different short texts. */
-    public static List<String> texts(ExtensionRequest request, String name, List<String> otherwise, int max) {
-        if (!request.has(name)) {
-            return otherwise;
-        }
-        JsonNode given = request.arguments().path(name);
-        if (!given.isArray() || given.size() > max || !given.valueStream().allMatch(JsonNode::isTextual)) {
-            throw ExtensionRequest.invalid(name + " must be an array of at most " + max + " strings");
-        }
-        return given.valueStream()
-                .map(each -> line(name, each.asText()))
-                .distinct()
-                .toList();
-    }
 
     /** An object with the names and the values of labels. */
     public static SortedMap<String, String> labels(
@@ -68,7 +34,7 @@ public final class AlertArgumentParser {
             throw ExtensionRequest.invalid(name + " must be an object with at most " + LABELS_MAX + " strings");
         }
         SortedMap<String, String> labels = new TreeMap<>();
-        given.forEachEntry((label, value) -> labels.put(label(name, label), line(name, value.asText())));
+        given.forEachEntry((label, value) -> labels.put(label(name, label), ExtensionRequest.checkLine(name, value.asText())));
         return labels;
     }
 

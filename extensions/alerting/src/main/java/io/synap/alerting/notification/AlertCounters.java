@@ -1,10 +1,12 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.metrics.MetricCollector;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /** What alert rules and their channels have done in this process, for the metrics. Thread-safe. */
-public final class AlertCounters {
+public final class AlertCounters implements ExtensionMetrics {
     public final LongAdder evaluations = new LongAdder();
     public final LongAdder failedEvaluations = new LongAdder();
 
@@ -17,4 +19,18 @@ public final class AlertCounters {
     public final AtomicLong waiting = new AtomicLong();
 
     public final AtomicLong deadLetters = new AtomicLong();
+
+@Override
+public void collect(MetricCollector to) {
+to.counter("logs_alert_evaluations_total", "Evaluations of alert rules, by result.", points -> {
+            points.add(evaluations, "result", "ok");
+            points.add(failedEvaluations, "result", "failed");
+        });
+        to.counter("logs_notifications_total", "Attempts to deliver a notification, by result.", points -> {
+            points.add(delivered, "result", "delivered");
+            points.add(failedDeliveries, "result", "failed");
+        });
+        to.gauge("logs_notifications_waiting", "Notifications in the queues of channels.", waiting);
+        to.gauge("logs_notification_dead_letters", "Notifications that channels have given up.", deadLetters);
+}
 }

@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionReply;
@@ -59,7 +60,7 @@ final class AlertHistory {
     private AlertHistory() {}
 
     private static String room(ProjectRooms project) {
-        return ProjectRooms.PREFIX + "alert-history:" + project.project();
+        return ReservedNames.PREFIX + "alert-history:" + project.project();
     }
 
     static void append(ProjectRooms project, AlertTransitionBatch report) {

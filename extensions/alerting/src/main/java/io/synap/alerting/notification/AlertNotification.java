@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.text.TextTruncation;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +32,7 @@ public record AlertNotification(String id, String type, String timestamp, Data d
 
     String subject() {
         String status = type.substring(type.indexOf('.') + 1).toUpperCase(Locale.ROOT);
-        return AlertMatch.line("[" + status + "] " + data.project() + ": " + data.name());
+        return TextTruncation.line("[" + status + "] " + data.project() + ": " + data.name());
     }
 
     /** For people. Everything from a log is within one indented line. */

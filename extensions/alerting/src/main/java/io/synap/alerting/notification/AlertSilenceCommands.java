@@ -92,7 +92,7 @@ final class AlertSilenceCommands {
                 AlertArgumentParser.labels(request, "matchers", Map.of()),
                 starts,
                 ends,
-                AlertArgumentParser.line(request, "comment", ""));
+                request.line("comment", ""));
         catalogue.list(AlertSilence.KIND, project).stream()
                 .filter(each -> each.endsMs() <= now)
                 .forEach(ended -> catalogue.remove(AlertSilence.KIND, project, ended.id()));

@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.metrics.FiringAlert;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -46,4 +47,7 @@ public record AlertTransitionBatch(
                         told.size() - listed.size(),
                         groupsOmitted)));
     }
+
+/** The alerts that fire and are not suppressed. */
+public List<FiringAlert> firing() { return changes.stream().filter(change -> change.status().equals(AlertStateTracker.FIRING) && change.suppressed() == null).map(change -> new FiringAlert(origin.project(), origin.id(), origin.severity(), change.labels(), change.value(), change.summary())).toList(); }
 }

@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.client.codec.Codec;
@@ -46,13 +47,13 @@ final class ChannelDeliveryWorker {
     private long waiting;
     private long deadLetters;
 
-    ChannelDeliveryWorker(LogProjectStore store, NotificationSender sender, String project, String id) {
+    ChannelDeliveryWorker(LogProjectStore store, AlertCounters counters, NotificationSender sender, String project, String id) {
+this.counters = counters;
         this.store = store;
         this.sender = sender;
         this.project = project;
         this.id = id;
         this.queues = store.client().queues(Codec.bytes()).blocking();
-        this.counters = store.counters().alerts;
     }
 
     /** Called after the queue has changed. */
@@ -137,7 +138,7 @@ final class ChannelDeliveryWorker {
             queues.nack(delivery, Nack.released());
             throw stopped;
         } catch (IOException | RuntimeException failed) {
-            error = AlertMatch.line(String.valueOf(failed.getMessage()));
+            error = TextTruncation.line(String.valueOf(failed.getMessage()));
             isFinal = failed instanceof SynapException;
         }
         if (error == null) {

@@ -1,7 +1,7 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
 import java.util.List;
 
 /**
@@ -32,7 +32,7 @@ record NotificationChannel(
     }
 
     static String queue(String project, String id) {
-        return ProjectRooms.PREFIX + "notifications:" + project + ":" + id;
+        return ReservedNames.PREFIX + "notifications:" + project + ":" + id;
     }
 
     /** Without the secrets. */

@@ -146,10 +146,10 @@ final class NotificationChannelCommands {
                 before.project(),
                 before.id(),
                 before.type(),
-                AlertArgumentParser.line(request, "room", before.room()),
+                request.line("room", before.room()),
                 request.has("url") ? WebhookClient.url(request.text("url")) : before.url(),
                 request.text("secret", before.secret()),
-                AlertArgumentParser.texts(request, "to", before.to(), RECIPIENTS_MAX),
+                request.texts("to", before.to(), RECIPIENTS_MAX),
                 (int) request.integer("attempts_max", before.attemptsMax(), 1, 100),
                 request.integer("backoff_ms", before.backoffMs(), 100, 600_000),
                 before.createdMs());

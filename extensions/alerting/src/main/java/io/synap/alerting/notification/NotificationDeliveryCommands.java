@@ -174,7 +174,7 @@ final class NotificationDeliveryCommands {
 
     private ExtensionReply redrive(ExtensionRequest request) {
         NotificationChannel channel = named(request);
-        Set<String> wanted = Set.copyOf(AlertArgumentParser.texts(request, "message_ids", List.of(), PAGE_LETTERS));
+        Set<String> wanted = Set.copyOf(request.texts("message_ids", List.of(), PAGE_LETTERS));
         List<Long> ids = letters(channel)
                 .map(Letter::messageId)
                 .filter(id -> !request.has("message_ids") || wanted.contains(id.toString()))

@@ -27,6 +27,7 @@ public final class NotificationDispatcher {
 
     private static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
 
+private final AlertCounters counters;
     private final LogProjectStore store;
     private final MetadataStore catalogue;
     private final NotificationSender sender;
@@ -36,13 +37,14 @@ public final class NotificationDispatcher {
     private final Map<String, ChannelDeliveryWorker> deliveryWorkers = new HashMap<>();
     private boolean started;
 
-    public NotificationDispatcher(LogProjectStore store, OutboundTransport outboundTransport) {
+    public NotificationDispatcher(LogProjectStore store, AlertCounters counters, NotificationSettings settings, OutboundTransport outboundTransport) {
+this.counters = counters;
         this.store = store;
         this.catalogue = store.catalogue();
         BlockingRooms<byte[]> rooms =
                 store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
         this.sender = new NotificationSender(
-                rooms::publish, store.settings().notifications(), outboundTransport, store.clock());
+                rooms::publish, settings, outboundTransport, store.clock());
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
@@ -168,11 +170,11 @@ public final class NotificationDispatcher {
     /** A closed one if this server does not deliver. */
     synchronized ChannelDeliveryWorker deliveryWorker(String project, String id) {
         if (!started) {
-            ChannelDeliveryWorker idle = new ChannelDeliveryWorker(store, sender, project, id);
+            ChannelDeliveryWorker idle = new ChannelDeliveryWorker(store, counters, sender, project, id);
             idle.close();
             return idle;
         }
         return deliveryWorkers.computeIfAbsent(
-                NotificationChannel.queue(project, id), queue -> new ChannelDeliveryWorker(store, sender, project, id));
+                NotificationChannel.queue(project, id), queue -> new ChannelDeliveryWorker(store, counters, sender, project, id));
     }
 }

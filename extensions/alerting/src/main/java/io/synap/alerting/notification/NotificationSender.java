@@ -1,10 +1,10 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.room.NewEvent;
 import io.synap.protocol.error.ErrorCode;
@@ -51,7 +51,7 @@ final class NotificationSender {
     void check(NotificationChannel channel) {
         switch (channel.type()) {
             case NotificationChannel.ROOM -> {
-                if (channel.room().startsWith(ProjectRooms.PREFIX)) {
+                if (channel.room().startsWith(ReservedNames.PREFIX)) {
                     throw refused("the rooms of log analysis take no notifications");
                 }
             }

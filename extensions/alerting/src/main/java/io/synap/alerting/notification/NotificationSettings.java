@@ -10,5 +10,4 @@ import java.util.List;
  * @param mail whether there is an SMTP server
  */
 public record NotificationSettings(List<String> hosts, List<String> recipients, boolean mail) {
-    public static final NotificationSettings NONE = new NotificationSettings(List.of(), List.of(), false);
 }

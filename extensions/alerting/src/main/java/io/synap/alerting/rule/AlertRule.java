@@ -46,11 +46,10 @@ record AlertRule(
         AlertOrigin changed = new AlertOrigin(
                 origin.project(),
                 id(),
-                AlertArgumentParser.line(request, "name", origin.name()),
-                AlertArgumentParser.choice(
-                        request, "severity", origin.severity(), List.of("info", "warning", "critical")),
+                request.line("name", origin.name()),
+                request.choice("severity", origin.severity(), List.of("info", "warning", "critical")),
                 AlertArgumentParser.labels(request, "labels", origin.labels()),
-                AlertArgumentParser.texts(request, "channels", origin.channels(), CHANNELS_MAX),
+                request.texts("channels", origin.channels(), CHANNELS_MAX),
                 request.integer("for_ms", origin.forMs(), 0, DAY_MILLIS),
                 request.integer("cooldown_ms", origin.cooldownMs(), 0, 7 * DAY_MILLIS));
         AlertTrigger next = trigger.with(request);

@@ -1,6 +1,6 @@
 package io.synap.alerting.rule;
 
-import io.synap.alerting.notification.AlertMatch;
+import io.synap.extension.text.TextTruncation;
 import io.synap.alerting.notification.AlertOrigin;
 import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.AlertStateTracker;
@@ -26,6 +26,7 @@ final class AlertRuleEvaluator {
     /** A rule that waits longer for its lines says so. */
     private static final long WAIT_MILLIS_MAX = 60_000;
 
+private final AlertCounters counters;
     private final LogProjectStore store;
     private final NotificationDispatcher channels;
     private final String room;
@@ -49,7 +50,8 @@ final class AlertRuleEvaluator {
     private long storedMillis;
     private long storedOffset;
 
-    AlertRuleEvaluator(LogProjectStore store, NotificationDispatcher channels, AlertOrigin origin) {
+    AlertRuleEvaluator(LogProjectStore store, AlertCounters counters, NotificationDispatcher channels, AlertOrigin origin) {
+this.counters = counters;
         this.store = store;
         this.channels = channels;
         this.origin = origin;
@@ -150,12 +152,11 @@ final class AlertRuleEvaluator {
                     ? Optional.of(new AlertCondition.Outcome(List.of(), 0))
                     : condition.evaluate(moment);
         } catch (RuntimeException failed) {
-            error = AlertMatch.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
+            error = TextTruncation.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
         }
         if (outcome.isEmpty() && error.isEmpty() && now - moment.lastMillis() > intervalMillis + WAIT_MILLIS_MAX) {
             error = "the rule is not evaluated, because the worker or the index is behind";
         }
-        AlertCounters counters = store.counters().alerts;
         (error.isEmpty() ? counters.evaluations : counters.failedEvaluations).increment();
         if (outcome.isEmpty()) {
             status = new AlertRuleState.Status(before.alerts(), now, before.untilMs(), error, before.groupsOmitted());

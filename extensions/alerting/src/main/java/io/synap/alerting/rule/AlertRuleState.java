@@ -1,5 +1,6 @@
 package io.synap.alerting.rule;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.alerting.notification.AlertOrigin;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
@@ -53,7 +54,7 @@ record AlertRuleState(
 
     /** It is compacted by the id of the rule. */
     static String room(String project) {
-        return ProjectRooms.PREFIX + "alerts:" + project;
+        return ReservedNames.PREFIX + "alerts:" + project;
     }
 
     /** None if the project has never had a rule. */

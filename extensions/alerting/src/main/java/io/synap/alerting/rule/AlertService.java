@@ -1,5 +1,8 @@
 package io.synap.alerting.rule;
 
+import io.synap.alerting.notification.AlertCounters;
+import io.synap.extension.ExtensionService;
+import io.synap.alerting.notification.NotificationSettings;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
@@ -24,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The alerts of all projects. While this server may write, it evaluates their rules and delivers. Thread-safe. */
-public final class AlertService {
+public final class AlertService implements ExtensionService {
     public static final List<LogCommand> COMMANDS = Stream.of(AlertRuleCommands.COMMANDS, NotificationCommands.COMMANDS)
             .flatMap(List::stream)
             .toList();
@@ -42,6 +45,7 @@ public final class AlertService {
     /** The state of a rule must fit into one event. */
     private static final int RULE_GROUPS_MAX = 200;
 
+private final AlertCounters counters;
     private final LogProjectStore store;
     private final LogIndex index;
     private final ServerMetricSource figures;
@@ -56,13 +60,15 @@ public final class AlertService {
 
     /** Starts nothing. */
     public AlertService(
-            LogProjectStore store, LogIndex index, OutboundTransport outboundTransport, ServerMetricSource figures) {
+            LogProjectStore store, AlertCounters counters, NotificationSettings settings, LogIndex index, OutboundTransport outboundTransport, ServerMetricSource figures) {
+this.counters = counters;
         this.figures = figures;
         this.index = index;
         this.store = store;
-        this.channels = new NotificationDispatcher(store, outboundTransport);
+        this.channels = new NotificationDispatcher(store, counters, settings, outboundTransport);
     }
 
+    @Override
     public Map<LogCommand, ExtensionHandler> handlers() {
         Map<LogCommand, ExtensionHandler> all = new HashMap<>(new AlertRuleCommands(store, this, channels).handlers());
         all.putAll(NotificationCommands.handlers(store, channels, this::rulesOfChannel));
@@ -76,6 +82,7 @@ public final class AlertService {
                 .toList();
     }
 
+    @Override
     public void start() {
         synchronized (this) {
             started = true;
@@ -90,6 +97,7 @@ public final class AlertService {
                 .forEach(this::changed);
     }
 
+    @Override
     public void stop() {
         List<ProjectAlertEvaluator> stopped;
         synchronized (this) {
@@ -144,7 +152,7 @@ public final class AlertService {
                     this::wakeChannels, WAKE_CHANNELS_SECONDS, WAKE_CHANNELS_SECONDS, TimeUnit.SECONDS);
         }
         ProjectAlertEvaluator run = projects.computeIfAbsent(
-                project, id -> new ProjectAlertEvaluator(store, channels, this::condition, id));
+                project, id -> new ProjectAlertEvaluator(store, counters, channels, this::condition, id));
         run.markDue();
         offer(run);
     }

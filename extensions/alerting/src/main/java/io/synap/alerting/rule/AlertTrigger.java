@@ -78,10 +78,10 @@ record AlertTrigger(
                 });
         AlertTrigger next = new AlertTrigger(
                 type,
-                AlertArgumentParser.line(request, PATTERN_ID, patternId),
-                AlertArgumentParser.choice(request, "level", level, PatternSummary.LEVELS),
+                request.line(PATTERN_ID, patternId),
+                request.choice("level", level, PatternSummary.LEVELS),
                 AlertArgumentParser.labels(request, "filters", filters),
-                AlertArgumentParser.texts(request, "group_by", groupBy, GROUP_LABELS_MAX),
+                request.texts("group_by", groupBy, GROUP_LABELS_MAX),
                 request.integer(
                         "window_ms",
                         windowMs,
@@ -90,12 +90,11 @@ record AlertTrigger(
                 request.has("threshold") ? number(request.arguments().path("threshold")) : threshold,
                 AnomalySensitivity.of(request.text("sensitivity", sensitivity)).text(),
                 request.text("query", query),
-                AlertArgumentParser.choice(
-                        request, "operator", operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
+                request.choice("operator", operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
                 request.integer("delay_ms", delayMs, 0, HOUR_MILLIS),
                 type == AlertRuleType.REQUESTS
-                        ? AlertArgumentParser.choice(request, "metric", metric, RequestAlertCondition.METRICS)
-                        : AlertArgumentParser.line(request, "metric", metric),
+                        ? request.choice("metric", metric, RequestAlertCondition.METRICS)
+                        : request.line("metric", metric),
                 request.integer("min_count", minCount, 0, Integer.MAX_VALUE));
         next.check();
         return next;

@@ -64,6 +64,6 @@ final class PerformanceAlertCondition implements AlertCondition {
 
     @Override
     public void reported(AlertTransitionBatch report) {
-        server.reported(report);
+        server.reported(report.firing());
     }
 }

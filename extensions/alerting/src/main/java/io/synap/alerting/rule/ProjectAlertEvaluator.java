@@ -1,6 +1,7 @@
 package io.synap.alerting.rule;
 
-import io.synap.alerting.notification.AlertMatch;
+import io.synap.alerting.notification.AlertCounters;
+import io.synap.extension.text.TextTruncation;
 import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.logs.query.records.FilteredRecordScan;
@@ -40,6 +41,7 @@ final class ProjectAlertEvaluator {
     /** Whether a turn waits for a thread or runs. */
     final AtomicBoolean isQueued = new AtomicBoolean();
 
+private final AlertCounters counters;
     private final LogProjectStore store;
     private final NotificationDispatcher channels;
     private final Function<AlertRule, AlertCondition> conditions;
@@ -57,10 +59,11 @@ final class ProjectAlertEvaluator {
 
     /** @param conditions makes those that read no records */
     ProjectAlertEvaluator(
-            LogProjectStore store,
+            LogProjectStore store, AlertCounters counters,
             NotificationDispatcher channels,
             Function<AlertRule, AlertCondition> conditions,
             String project) {
+this.counters = counters;
         this.store = store;
         this.channels = channels;
         this.conditions = conditions;
@@ -106,11 +109,11 @@ final class ProjectAlertEvaluator {
         } catch (RuntimeException failed) {
             // A write can have an unknown outcome, so only the room knows the state.
             unload();
-            store.counters().alerts.failedEvaluations.increment();
+            counters.failedEvaluations.increment();
             if (error.isEmpty() && !closed) {
                 LOG.warn("the alert rules of {} cannot be evaluated, and are tried again", rooms.project(), failed);
             }
-            error = AlertMatch.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
+            error = TextTruncation.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
         } finally {
             patterns.release(now);
         }
@@ -171,7 +174,7 @@ final class ProjectAlertEvaluator {
     private Map<String, AlertRule> follow() {
         if (!loaded) {
             AlertRuleState.readAll(rooms, (state, offset) -> {
-                AlertRuleEvaluator run = new AlertRuleEvaluator(store, channels, state.origin());
+                AlertRuleEvaluator run = new AlertRuleEvaluator(store, counters, channels, state.origin());
                 run.restore(state, offset);
                 runs.put(state.origin().id(), run);
             });
@@ -180,7 +183,7 @@ final class ProjectAlertEvaluator {
         Map<String, AlertRule> rules = new HashMap<>();
         for (AlertRule rule : store.catalogue().list(AlertRule.KIND, rooms.project())) {
             rules.put(rule.id(), rule);
-            runs.computeIfAbsent(rule.id(), id -> new AlertRuleEvaluator(store, channels, rule.origin()));
+            runs.computeIfAbsent(rule.id(), id -> new AlertRuleEvaluator(store, counters, channels, rule.origin()));
         }
         runs.forEach((id, run) -> run.follow(rules.get(id), conditions));
         return rules;

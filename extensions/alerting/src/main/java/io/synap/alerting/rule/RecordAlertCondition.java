@@ -1,5 +1,6 @@
 package io.synap.alerting.rule;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import io.synap.alerting.notification.AlertMatch;
 import io.synap.logs.query.records.LogRecordQuery.Found;
@@ -85,7 +86,7 @@ final class RecordAlertCondition implements AlertCondition {
 
     private void add(Found record, long millis, Group group) {
         if (group.lastMs != millis) {
-            group.example = AlertMatch.line(record.entry().body());
+            group.example = TextTruncation.line(record.entry().body());
         }
         int age = age(group, millis);
         System.arraycopy(group.counts, 0, group.counts, age, group.counts.length - age);

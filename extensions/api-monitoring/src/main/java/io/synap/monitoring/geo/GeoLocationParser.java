@@ -1,7 +1,7 @@
 package io.synap.monitoring.geo;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.parse.CharScanner;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.text.SnakeCaseJson;
 import java.io.IOException;
@@ -158,7 +158,7 @@ public final class GeoLocationParser {
     }
 
     private static String name(String text) {
-        return text.equals("?") ? "" : CharScanner.cut(text.strip(), NAME_CHARS_MAX);
+        return text.equals("?") ? "" : TextTruncation.cut(text.strip(), NAME_CHARS_MAX);
     }
 
     private static double degrees(String text) {

@@ -7,7 +7,6 @@ import io.synap.logs.ingest.shipper.OtlpLogsProtocol;
 import io.synap.logs.ingest.shipper.ProtobufFieldReader;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.monitoring.geo.GeoLocator;
-import io.synap.monitoring.request.EndpointNormalizer;
 import io.synap.extension.http.HttpRequestRecord;
 import java.util.HashMap;
 import java.util.List;
@@ -121,7 +120,7 @@ final class OtlpSpanDecoder {
         sent.texts.put("correlation_id", sent.headers.getOrDefault("x-correlation-id", ""));
         if (sent.texts.getOrDefault("path", "").isEmpty()) {
             sent.texts.put("path", "*");
-            sent.texts.put("endpoint", EndpointNormalizer.UNMATCHED);
+            sent.texts.put("endpoint", HttpRequestRecord.UNMATCHED);
         }
     }
 

@@ -1,9 +1,9 @@
 package io.synap.monitoring.ingest;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.ingest.shipper.OtlpLogsProtocol;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.monitoring.geo.GeoLocator;
-import io.synap.logs.parse.CharScanner;
 import io.synap.monitoring.request.EndpointNormalizer;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
@@ -80,7 +80,7 @@ final class RawRequestRecord {
     }
 
     private String text(String name) {
-        return CharScanner.cut(texts.getOrDefault(name, ""), TEXT_CHARS_MAX);
+        return TextTruncation.cut(texts.getOrDefault(name, ""), TEXT_CHARS_MAX);
     }
 
     /** An id of zeros is no id. */

@@ -1,5 +1,6 @@
 package io.synap.monitoring.ingest;
 
+import io.synap.monitoring.request.RequestCounters;
 import io.synap.logs.ingest.shipper.IngestHeapBudget;
 import io.synap.logs.ingest.shipper.LogIngestBatch;
 import io.synap.extension.redaction.TextRedactor;
@@ -103,13 +104,13 @@ final class RequestIngestBatch {
     }
 
     /** Returns when the records are on disk. */
-    Receipt commit(LogProjectStore store, String project, String protocol, HttpCapture.Sink sink) {
+    Receipt commit(LogProjectStore store, RequestCounters counters, String project, String protocol, HttpCapture.Sink sink) {
         if (batch.count() > 0) {
             endBatch();
         }
         new RequestRecordStore(store, project).appendBatches(events, true);
-        store.counters().requests.received(protocol, accepted);
-        store.counters().requests.rejected.add(rejected);
+        counters.received(protocol, accepted);
+        counters.rejected.add(rejected);
         if (!captures.isEmpty()) {
             sink.accept(project, captures);
         }

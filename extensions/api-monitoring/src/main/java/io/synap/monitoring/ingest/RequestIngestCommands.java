@@ -1,5 +1,6 @@
 package io.synap.monitoring.ingest;
 
+import io.synap.monitoring.request.RequestCounters;
 import static io.synap.extension.command.LogCommand.PROJECT;
 
 import io.synap.logs.ingest.shipper.IngestHeapBudget;
@@ -42,13 +43,15 @@ public final class RequestIngestCommands {
 
     public static final List<LogCommand> COMMANDS = List.of(PUSH, OTLP);
 
+private final RequestCounters counters;
     private final LogProjectStore store;
     private final LogLineIngestCommands shippers;
     private final GeoLocator geography;
     private final HttpCapture.Sink captures;
 
     public RequestIngestCommands(
-            LogProjectStore store, LogLineIngestCommands shippers, GeoLocator geography, HttpCapture.Sink captures) {
+            LogProjectStore store, RequestCounters counters, LogLineIngestCommands shippers, GeoLocator geography, HttpCapture.Sink captures) {
+this.counters = counters;
         this.store = store;
         this.shippers = shippers;
         this.geography = geography;
@@ -92,7 +95,7 @@ public final class RequestIngestCommands {
             RequestIngestBatch shipment =
                     new RequestIngestBatch(heap, store.settings().redaction());
             reader.accept(shippers.payload(request, heap).bytes(), shipment);
-            return shipment.commit(store, project, protocol, captures);
+            return shipment.commit(store, counters, project, protocol, captures);
         }
     }
 }

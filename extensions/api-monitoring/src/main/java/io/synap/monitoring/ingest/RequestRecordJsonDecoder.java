@@ -1,11 +1,11 @@
 package io.synap.monitoring.ingest;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.ingest.shipper.IngestTextDecoder;
 import io.synap.logs.ingest.shipper.LazyJsonValue;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.monitoring.geo.GeoLocationParser;
 import io.synap.monitoring.geo.GeoLocator;
-import io.synap.logs.parse.CharScanner;
 import io.synap.extension.http.GeoLocation;
 import io.synap.monitoring.request.HttpCapture;
 import io.synap.protocol.error.SynapException;
@@ -155,7 +155,7 @@ final class RequestRecordJsonDecoder {
                 if (!value.isNull()) {
                     headers.merge(
                             each.name().toLowerCase(Locale.ROOT),
-                            CharScanner.cut(value.text(), HEADER_CHARS_MAX),
+                            TextTruncation.cut(value.text(), HEADER_CHARS_MAX),
                             (first, next) -> first + ", " + next);
                 }
             }

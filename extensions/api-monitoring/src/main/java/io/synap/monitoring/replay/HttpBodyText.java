@@ -1,6 +1,6 @@
 package io.synap.monitoring.replay;
 
-import io.synap.logs.parse.CharScanner;
+import io.synap.extension.text.TextTruncation;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -56,7 +56,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
             isCut = true;
         }
         isCut |= plain.size() > bytesMax;
-        String bytes = CharScanner.cut(plain.toString(StandardCharsets.ISO_8859_1), bytesMax);
+        String bytes = TextTruncation.cut(plain.toString(StandardCharsets.ISO_8859_1), bytesMax);
         List<Part> parts = parts(bytes, contentType);
         StringBuilder text = new StringBuilder();
         for (Part part : parts) {

@@ -1,6 +1,6 @@
 package io.synap.monitoring.replay;
 
-import io.synap.logs.parse.CharScanner;
+import io.synap.extension.text.TextTruncation;
 import io.synap.extension.redaction.InvisibleCharacterFilter;
 import io.synap.extension.redaction.SecretFieldFinder;
 import io.synap.extension.redaction.TextRedactor;
@@ -76,8 +76,7 @@ final class HttpRedactor {
         return new HttpRedactor(redaction, bytesMax);
     }
 
-    static HttpRedactor of(LogProjectStore store) {
-        ReplaySettings settings = store.settings().replay();
+    static HttpRedactor of(LogProjectStore store, ReplaySettings settings) {
         return new HttpRedactor(
                 new RedactionSettings(
                         settings.personal(), store.settings().redaction().patterns()),
@@ -137,7 +136,7 @@ final class HttpRedactor {
             String value = header.getValue();
             // JSON with half a surrogate pair in a name cannot be read again.
             shown.put(
-                    text(place, CharScanner.cut(InvisibleCharacterFilter.of(header.getKey()), PLACE_CHARS_MAX)),
+                    text(place, TextTruncation.cut(InvisibleCharacterFilter.of(header.getKey()), PLACE_CHARS_MAX)),
                     noted(place, value, value.length() > HEADER_CHARS_MAX ? "[redacted]" : header(header)));
         });
         String text = body("/" + prefix + "body", body.text(), headers.getOrDefault("content-type", ""), true);
@@ -274,8 +273,8 @@ final class HttpRedactor {
     void note(String place, Supplier<String> below) {
         places.add(
                 places.size() < PLACES_MAX && notes++ < NOTES_MAX
-                        ? CharScanner.abridge(
-                                field("", CharScanner.cut(place + below.get(), 2 * PLACE_CHARS_MAX)), PLACE_CHARS_MAX)
+                        ? TextTruncation.abridge(
+                                field("", TextTruncation.cut(place + below.get(), 2 * PLACE_CHARS_MAX)), PLACE_CHARS_MAX)
                         : "/" + place.split("/", 3)[1]);
     }
 }

@@ -1,9 +1,11 @@
 package io.synap.monitoring.replay;
 
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.metrics.MetricCollector;
 import java.util.concurrent.atomic.LongAdder;
 
 /** What has become of captures and replays in this process. Thread-safe. */
-public final class ReplayCounters {
+public final class ReplayCounters implements ExtensionMetrics {
     public final Captures captures = new Captures();
     public final LongAdder same = new LongAdder();
     public final LongAdder different = new LongAdder();
@@ -23,4 +25,20 @@ public final class ReplayCounters {
         /** Its room has refused it. */
         public final LongAdder failed = new LongAdder();
     }
+
+@Override
+public void collect(MetricCollector to) {
+to.counter("replay_captures_total", "Captures that services have offered, by result.", points -> {
+            points.add(captures.stored, "result", "stored");
+            points.add(captures.skipped, "result", "skipped");
+            points.add(captures.dropped, "result", "dropped");
+            points.add(captures.failed, "result", "failed");
+        });
+        to.counter("replay_requests_total", "Replays of snapshots, by result.", points -> {
+            points.add(same, "result", "same");
+            points.add(different, "result", "different");
+            points.add(refused, "result", "refused");
+            points.add(failed, "result", "failed");
+        });
+}
 }

@@ -1,8 +1,8 @@
 package io.synap.monitoring.replay;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.parse.CharScanner;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -77,7 +77,7 @@ final class ReplayRequest {
         }
         if (!unresolved.isEmpty()) {
             throw ReplayTargetAllowlist.refused("the request has placeholders of redacted values in "
-                    + CharScanner.abridge(String.join(", ", unresolved), 500)
+                    + TextTruncation.abridge(String.join(", ", unresolved), 500)
                     + "; replace or remove them, or set redacted to omit (headers and query) or send");
         }
     }
@@ -136,7 +136,7 @@ final class ReplayRequest {
             if (value.isNull()) {
                 headers.remove(name);
             } else if (isReserved(name)) {
-                throw ExtensionRequest.invalid("the header " + CharScanner.abridge(name, 100) + " cannot be set");
+                throw ExtensionRequest.invalid("the header " + TextTruncation.abridge(name, 100) + " cannot be set");
             } else {
                 headers.put(name, value.asText().strip());
             }
@@ -144,7 +144,7 @@ final class ReplayRequest {
         headers.entrySet().removeIf(each -> !keeps("/headers/" + each.getKey(), each.getKey() + each.getValue(), true));
         headers.forEach((name, value) -> {
             if (!TOKEN.matcher(name).matches() || !HEADER_VALUE.matcher(value).matches()) {
-                throw ExtensionRequest.invalid("the header " + CharScanner.abridge(name, 100)
+                throw ExtensionRequest.invalid("the header " + TextTruncation.abridge(name, 100)
                         + " has a character that HTTP does not allow; change or remove it");
             }
         });

@@ -18,6 +18,4 @@ public record ReplaySettings(
         int snapshotsPerSecond,
         Duration retention,
         long retentionBytes) {
-    public static final ReplaySettings NONE =
-            new ReplaySettings(List.of(), List.of(), Duration.ZERO, 0, false, 0, 0, Duration.ZERO, 0);
 }

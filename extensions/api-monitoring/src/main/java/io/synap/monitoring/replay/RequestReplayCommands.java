@@ -73,15 +73,19 @@ public final class RequestReplayCommands {
 
     public static final List<LogCommand> COMMANDS = List.of(LIST, GET, DELETE, SEND, GET_SETTINGS, CONFIGURE);
 
+private final ReplayCounters counters;
+private final ReplaySettings settings;
     private final LogProjectStore store;
     private final RequestSnapshotStore snapshots;
     private final RequestReplayer replayer;
 
     public RequestReplayCommands(
-            LogProjectStore store, RequestSnapshotStore snapshots, OutboundTransport outboundTransport) {
+            LogProjectStore store, ReplaySettings settings, ReplayCounters counters, RequestSnapshotStore snapshots, OutboundTransport outboundTransport) {
+this.settings = settings;
+this.counters = counters;
         this.store = store;
         this.snapshots = snapshots;
-        this.replayer = new RequestReplayer(store.settings().replay(), outboundTransport);
+        this.replayer = new RequestReplayer(settings, outboundTransport);
     }
 
     public Map<LogCommand, ExtensionHandler> handlers() {
@@ -163,7 +167,6 @@ public final class RequestReplayCommands {
     }
 
     private ExtensionReply send(ExtensionRequest request) {
-        ReplayCounters counters = store.counters().replay;
         Map<String, String> facts = new HashMap<>();
         try {
             String project = RequestSnapshotStore.projectOf(request.text("id"));
@@ -174,7 +177,7 @@ public final class RequestReplayCommands {
                     snapshots.get(id(request, ProjectPermission.READ)),
                     RequestCapturePolicy.of(store, project),
                     request,
-                    HttpRedactor.of(store),
+                    HttpRedactor.of(store, settings),
                     facts);
             (result.at("/comparison/same_structure").asBoolean() ? counters.same : counters.different).increment();
             request.caller().audit("replay.sent", facts);
@@ -182,7 +185,7 @@ public final class RequestReplayCommands {
         } catch (SynapException failure) {
             boolean wasTried = failure.code() == ErrorCode.REPLAY_FAILED;
             (wasTried ? counters.failed : counters.refused).increment();
-            facts.put("reason", HttpRedactor.of(store).field("", String.valueOf(failure.getMessage())));
+            facts.put("reason", HttpRedactor.of(store, settings).field("", String.valueOf(failure.getMessage())));
             request.caller().audit(wasTried ? "replay.failed" : "replay.refused", facts);
             throw failure;
         }
@@ -194,7 +197,7 @@ public final class RequestReplayCommands {
             // The replays of others go there, with the secrets that they put in.
             request.caller().requireReplay(project);
             if (!request.text("target").isEmpty()) {
-                var _ = new ReplayTargetAllowlist(store.settings().replay()).base(request.text("target"));
+                var _ = new ReplayTargetAllowlist(settings).base(request.text("target"));
             }
         }
         var _ = store.catalogue().exclusively(() -> {

@@ -1,9 +1,9 @@
 package io.synap.monitoring.replay;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.OutboundTransport;
-import io.synap.logs.parse.CharScanner;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -91,7 +91,7 @@ final class RequestReplayer {
         String query = ofRequest.pairs("/query", outgoing.query);
         String path = ofRequest.path("/path", outgoing.path);
         facts.put("method", outgoing.method);
-        facts.put("path", CharScanner.abridge(path, HttpRedactor.PLACE_CHARS_MAX));
+        facts.put("path", TextTruncation.abridge(path, HttpRedactor.PLACE_CHARS_MAX));
         URI url = targets.url(base, outgoing.path, outgoing.query);
 
         long start = System.nanoTime();

@@ -1,8 +1,8 @@
 package io.synap.monitoring.replay;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.logs.parse.CharScanner;
 import io.synap.monitoring.request.HttpCapture;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.text.SnakeCaseJson;
@@ -128,7 +128,7 @@ final class RequestSnapshot {
         try {
             byte[] bytes = body.base64()
                     ? Base64.getDecoder().decode(body.content())
-                    : CharScanner.cut(body.content(), redactor.readBytesMax() + 2)
+                    : TextTruncation.cut(body.content(), redactor.readBytesMax() + 2)
                             .getBytes(StandardCharsets.UTF_8);
             return redactor.read(bytes, truncated, headers);
         } catch (IllegalArgumentException notBase64) {

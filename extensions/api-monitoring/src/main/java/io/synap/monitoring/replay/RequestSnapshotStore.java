@@ -1,7 +1,7 @@
 package io.synap.monitoring.replay;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.parse.CharScanner;
 import io.synap.monitoring.request.HttpCapture;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
@@ -55,6 +55,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
     /** The project and the stream id. */
     private static final Pattern ID = Pattern.compile("([A-Za-z0-9][A-Za-z0-9._-]{0,63})-(\\d{1,18}-\\d{1,18})");
 
+private final ReplayCounters counters;
     private final LogProjectStore store;
     private final ReplaySettings settings;
     private final RandomGenerator random;
@@ -85,14 +86,15 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
 
         void count(Function<ReplayCounters.Captures, LongAdder> outcome, int captures) {
             outcome.apply(counts).add(captures);
-            outcome.apply(store.counters().replay.captures).add(captures);
+            outcome.apply(counters.captures).add(captures);
         }
     }
 
-    public RequestSnapshotStore(LogProjectStore store) {
+    public RequestSnapshotStore(LogProjectStore store, ReplaySettings settings, ReplayCounters counters) {
+this.settings = settings;
+this.counters = counters;
         this.store = store;
         this.random = new Random(store.clock().millis());
-        this.settings = store.settings().replay();
     }
 
     /** Returns when the snapshots are on disk. A failure only counts, because a sender that repeats its batch repeats the records. */
@@ -108,7 +110,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
                 boolean isChosen = !each.capture().headers().containsKey(ReplayRequest.MARKER)
                         && policy.chooses(each.record(), random.nextDouble());
                 if (isChosen && tally.takeToken()) {
-                    events.add(NewEvent.of(RequestSnapshot.redacted(each, HttpRedactor.of(store))));
+                    events.add(NewEvent.of(RequestSnapshot.redacted(each, HttpRedactor.of(store, settings))));
                     bytes += events.getLast().data().length;
                     tally.charge(events.getLast().data().length);
                 } else {
@@ -232,7 +234,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
 
     private static SynapException notFound(String id) {
         return new SynapException(
-                ErrorCode.REQUEST_NOT_FOUND, "no snapshot has the id '" + CharScanner.abridge(id, 120) + "'");
+                ErrorCode.REQUEST_NOT_FOUND, "no snapshot has the id '" + TextTruncation.abridge(id, 120) + "'");
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.synap.monitoring.replay;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,7 +10,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.logs.parse.CharScanner;
 import io.synap.extension.text.SnakeCaseJson;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -197,13 +197,13 @@ final class ResponseComparison {
     }
 
     private static String below(String path, String name) {
-        return CharScanner.abridge(
+        return TextTruncation.abridge(
                 path + "/" + name.replace("~", "~0").replace("/", "~1"), HttpRedactor.PLACE_CHARS_MAX);
     }
 
     /** As JSON; null if the value is absent. */
     private static @Nullable String shown(JsonNode value) {
-        return value.isMissingNode() ? null : CharScanner.abridge(value.toString(), VALUE_CHARS_MAX);
+        return value.isMissingNode() ? null : TextTruncation.abridge(value.toString(), VALUE_CHARS_MAX);
     }
 
     private static String types(List<JsonNode> values) {

@@ -1,16 +1,14 @@
 package io.synap.monitoring.request;
 
-import io.synap.logs.parse.CharScanner;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.extension.text.TextTruncation;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Normalizes request paths and endpoints. Stateless. */
 public final class EndpointNormalizer {
-    /** The endpoint of requests that no route has taken. */
-    public static final String UNMATCHED = "(unmatched)";
 
-    public static final int PATH_CHARS_MAX = 2048;
 
     private static final int ENDPOINT_CHARS_MAX = 256;
     private static final Pattern ORIGIN = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]*://[^/?#]*");
@@ -36,7 +34,7 @@ public final class EndpointNormalizer {
         }
         String path = before('#', before('?', target.substring(start)));
         path = path.indexOf(';') < 0 ? path : SESSION.matcher(path).replaceAll("");
-        return path.isEmpty() ? "/" : CharScanner.cut(path, PATH_CHARS_MAX);
+        return path.isEmpty() ? "/" : TextTruncation.cut(path, HttpRequestRecord.PATH_CHARS_MAX);
     }
 
     /** The template without a query; if that is empty, the path with {@code :id} for each part that looks like an id. */
@@ -44,7 +42,7 @@ public final class EndpointNormalizer {
         if (!template.isEmpty()) {
             int mark = template.indexOf('?');
             Matcher query = mark < 0 ? null : QUERY.matcher(template);
-            return CharScanner.cut(
+            return TextTruncation.cut(
                     query != null && query.find() ? template.substring(0, query.start()) : template,
                     ENDPOINT_CHARS_MAX);
         }
@@ -53,7 +51,7 @@ public final class EndpointNormalizer {
             String part = before(';', parts[i]);
             parts[i] = isId(part) ? ":id" : part;
         }
-        return CharScanner.cut(String.join("/", parts), ENDPOINT_CHARS_MAX);
+        return TextTruncation.cut(String.join("/", parts), ENDPOINT_CHARS_MAX);
     }
 
     private static String before(char mark, String text) {

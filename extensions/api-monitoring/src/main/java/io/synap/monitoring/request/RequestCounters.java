@@ -1,11 +1,13 @@
 package io.synap.monitoring.request;
 
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.metrics.MetricCollector;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The counts of records of requests, for the metrics. Thread-safe. */
-public final class RequestCounters {
+public final class RequestCounters implements ExtensionMetrics {
     /** By the way in which they have come. */
     public final Map<String, LongAdder> received =
             Map.of("http", new LongAdder(), "otlp", new LongAdder(), "edge", new LongAdder());
@@ -20,4 +22,24 @@ public final class RequestCounters {
     public void received(String protocol, long records) {
         Objects.requireNonNull(received.get(protocol)).add(records);
     }
+
+@Override
+public void collect(MetricCollector to) {
+to.counter(
+                "monitor_received_records_total",
+                "Records of requests that were stored, by protocol.",
+                points -> received.forEach((protocol, records) -> points.add(records, "protocol", protocol)));
+        to.counter(
+                "monitor_rejected_records_total",
+                "Records of requests that were invalid.",
+                rejected);
+        to.counter(
+                "monitor_dropped_records_total",
+                "Requests to monitor.paths that have no record, by reason.",
+                points -> {
+                    points.add(overflowed, "reason", "overflow");
+                    points.add(notWritable, "reason", "not_writable");
+                    points.add(failed, "reason", "failed");
+                });
+}
 }

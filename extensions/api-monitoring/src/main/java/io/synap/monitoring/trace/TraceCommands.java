@@ -1,5 +1,6 @@
 package io.synap.monitoring.trace;
 
+import java.util.function.Supplier;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
@@ -48,11 +49,11 @@ public final class TraceCommands {
     private final LogProjectStore store;
     private final LogIndex index;
     private final RequestSnapshotStore snapshots;
-    private final JobService jobs;
+    private final Supplier<JobService> jobs;
     /** Each search has pages of events and its tree on the heap. */
     private final Semaphore searches = new Semaphore(SEARCHES_MAX, true);
 
-    public TraceCommands(LogProjectStore store, LogIndex index, RequestSnapshotStore snapshots, JobService jobs) {
+    public TraceCommands(LogProjectStore store, LogIndex index, RequestSnapshotStore snapshots, Supplier<JobService> jobs) {
         this.store = store;
         this.index = index;
         this.snapshots = snapshots;
@@ -130,7 +131,7 @@ public final class TraceCommands {
                 TraceNode.Kind.REQUEST,
                 chain.projects.stream().map(project -> new TraceRequestScan(store, chain, project, ids)));
         chain.run(TraceNode.Kind.EVENT, ids.stream().map(id -> new TraceEventScan(store.client(), chain, id)));
-        ids.forEach(id -> jobs.correlated(id, chain.caller).forEach(run -> chain.add(node(run))));
+        ids.forEach(id -> jobs.get().correlated(id, chain.caller).forEach(run -> chain.add(node(run))));
         Deque<TraceSearchState.Scan> queues = new ArrayDeque<>();
         queues.add(new TraceQueueScan(store.client(), chain, ids, queues));
         chain.run(TraceNode.Kind.MESSAGE, queues);

@@ -1,8 +1,8 @@
 package io.synap.monitoring.trace;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.extension.http.Traceparent;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.parse.CharScanner;
 import io.synap.extension.text.SnakeCaseJson;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +47,7 @@ final class TraceNode {
         this.key = kind.text() + " " + key;
         this.timeMillis = timeMillis;
         json.put("kind", kind.text()).put("time_ms", timeMillis).put("failed", false);
-        json.put("summary", CharScanner.abridge(summary, TEXT_CHARS_MAX));
+        json.put("summary", TextTruncation.abridge(summary, TEXT_CHARS_MAX));
         if (!id.isEmpty()) {
             json.put("id", id);
             names.add(id);
@@ -57,7 +57,7 @@ final class TraceNode {
     /** Leaves out an empty text. */
     TraceNode text(String field, String value) {
         if (!value.isEmpty()) {
-            json.put(field, CharScanner.abridge(value, TEXT_CHARS_MAX));
+            json.put(field, TextTruncation.abridge(value, TEXT_CHARS_MAX));
         }
         return this;
     }
@@ -68,7 +68,7 @@ final class TraceNode {
     }
 
     TraceNode correlation(String id) {
-        correlationId = CharScanner.abridge(id, TEXT_CHARS_MAX);
+        correlationId = TextTruncation.abridge(id, TEXT_CHARS_MAX);
         return text("correlation_id", id);
     }
 
@@ -78,7 +78,7 @@ final class TraceNode {
 
     TraceNode below(String link, String name) {
         if (!name.isEmpty()) {
-            parents.add(new Reference(link, CharScanner.cut(name, 4 * TEXT_CHARS_MAX)));
+            parents.add(new Reference(link, TextTruncation.cut(name, 4 * TEXT_CHARS_MAX)));
         }
         return this;
     }

@@ -46,6 +46,8 @@ public final class RequestRollupWorker {
      */
     public record Processed(long projects, long records, long sealedWindows, long removedWindows) {}
 
+private final RollupCounters counters;
+private final RollupSettings settings;
     private final LogProjectStore store;
     private final WindowWatermark closing;
     private final ReentrantLock stepping = new ReentrantLock(true);
@@ -63,7 +65,9 @@ public final class RequestRollupWorker {
     private @Nullable ScheduledExecutorService thread;
 
     /** Starts nothing. */
-    public RequestRollupWorker(LogProjectStore store) {
+    public RequestRollupWorker(LogProjectStore store, RollupSettings settings, RollupCounters counters) {
+this.settings = settings;
+this.counters = counters;
         this.store = store;
         this.closing = new WindowWatermark(store.clock());
     }
@@ -167,7 +171,7 @@ public final class RequestRollupWorker {
             failing.remove(project);
             return true;
         } catch (RuntimeException | OutOfMemoryError failed) {
-            store.counters().windows.errors.increment();
+            counters.errors.increment();
             if (started && failing.add(project)) {
                 LOG.warn(
                         "the requests of {} cannot be aggregated; retrying",
@@ -182,7 +186,7 @@ public final class RequestRollupWorker {
         stepping.lock();
         try {
             return started && RollupQuery.exists(store, project)
-                    ? new RollupStep(store, project, closing.millis()).run()
+                    ? new RollupStep(store, settings, counters, project, closing.millis()).run()
                     : RollupStep.Outcome.NONE;
         } finally {
             stepping.unlock();
@@ -226,6 +230,6 @@ public final class RequestRollupWorker {
                 1,
                 records,
                 sealed,
-                Stream.of(RollupResolution.values()).mapToLong(rooms::retain).sum());
+                Stream.of(RollupResolution.values()).mapToLong(level -> rooms.retain(level, settings)).sum());
     }
 }

@@ -9,8 +9,6 @@ import java.time.Duration;
  */
 public record RollupSettings(
         Duration grace, int endpointsMax, WindowRetention minutes, WindowRetention hours, WindowRetention days) {
-    public static final RollupSettings NONE =
-            new RollupSettings(Duration.ZERO, 0, WindowRetention.NONE, WindowRetention.NONE, WindowRetention.NONE);
 
     /** How much a project keeps of one level. */
     public record WindowRetention(Duration age, long bytes) {

@@ -47,6 +47,7 @@ final class RollupStep {
     /** All open minutes must fit into one command. */
     private static final long OPEN_MINUTES_BYTES_MAX = 6 << 20;
 
+private final RollupCounters counters;
     private final LogProjectStore store;
     private final RollupStore rooms;
     private final String project;
@@ -78,11 +79,12 @@ final class RollupStep {
     }
 
     /** @param nowMillis see {@link WindowWatermark} */
-    RollupStep(LogProjectStore store, String project, long nowMillis) {
+    RollupStep(LogProjectStore store, RollupSettings settings, RollupCounters counters, String project, long nowMillis) {
+this.settings = settings;
+this.counters = counters;
         this.store = store;
         this.project = project;
         rooms = new RollupStore(store, project);
-        settings = store.settings().monitor().windows();
         graceMillis = settings.grace().toMillis();
         this.nowMillis = nowMillis;
         before = rooms.progress();
@@ -145,7 +147,7 @@ final class RollupStep {
         for (WindowInterval span : due) {
             RollupWindow window = change(span);
             changed.remove(span);
-            rooms.seal(window);
+            rooms.seal(window, settings);
             sealed++;
             if (level != RollupResolution.DAY) {
                 RollupWindow next = change(span.in(level.coarser()));
@@ -238,7 +240,6 @@ final class RollupStep {
                 before,
                 changed.values(),
                 new RollupCheckpoint(stamp(), epoch, offset, closedMillis, before.closedMs(), open, counts));
-        RollupCounters counters = store.counters().windows;
         counters.folded.add(folded);
         counters.late.add(late);
         counters.future.add(future);

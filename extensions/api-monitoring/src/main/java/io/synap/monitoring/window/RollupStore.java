@@ -162,9 +162,9 @@ final class RollupStore {
     }
 
     /** Stores a window that no longer changes, unless a writer has done that before a crash. */
-    void seal(RollupWindow window) {
+    void seal(RollupWindow window, RollupSettings settings) {
         RollupResolution level = window.span().level();
-        create(room(level), retention(level));
+        create(room(level), retention(level, settings));
         NewEvent<byte[]> event = NewEvent.of(window.encode())
                 .type("window")
                 .field(AFTER, Long.toString(endMillis(level, rooms.info(room(level)))))
@@ -176,9 +176,9 @@ final class RollupStore {
         return room.entriesAdded() == 0 ? 0 : ProjectRooms.part(room.lastStreamId(), 0) + level.millis;
     }
 
-    private RoomSettings retention(RollupResolution level) {
+    private RoomSettings retention(RollupResolution level, RollupSettings settings) {
         RollupSettings.WindowRetention kept =
-                level.kept(store.settings().monitor().windows());
+                level.kept(settings);
         return RoomSettings.unchanged().keepFor(kept.age()).keepBytes(kept.bytes());
     }
 
@@ -194,12 +194,12 @@ final class RollupStore {
      * Applies the present settings, and removes the windows that have ended too long ago. The room itself only knows when
      * they were sealed. Returns how many it has removed.
      */
-    long retain(RollupResolution level) {
+    long retain(RollupResolution level, RollupSettings settings) {
         if (info(room(level)).isEmpty()) {
             return 0;
         }
-        create(room(level), retention(level));
-        long age = level.kept(store.settings().monitor().windows()).age().toMillis();
+        create(room(level), retention(level, settings));
+        long age = level.kept(settings).age().toMillis();
         long start = Math.max(0, store.clock().millis() - age - level.millis);
         return rooms.trim(room(level), new Trim.BeforeStreamId(start + "-0"));
     }

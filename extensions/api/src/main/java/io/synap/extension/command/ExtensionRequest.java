@@ -1,5 +1,7 @@
 package io.synap.extension.command;
 
+import java.util.List;
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.settings.LinkSettings;
@@ -199,4 +201,42 @@ public record ExtensionRequest(
                     default -> throw invalid(name + " must be true or false");
                 };
     }
+
+    /** A short text without line breaks. */
+    public String line(String name, String otherwise) {
+        return checkLine(name, text(name, otherwise));
+    }
+
+    public static String checkLine(String name, String text) {
+        if (!TextTruncation.line(text).equals(text)) {
+            throw invalid(
+                    name + " must be one line of at most 240 bytes, without control characters");
+        }
+        return text;
+    }
+
+    /** One of some words. */
+    public String choice(String name, String otherwise, List<String> words) {
+        String word = text(name, otherwise);
+        if (!words.contains(word)) {
+            throw invalid(name + " must be one of " + String.join(", ", words));
+        }
+        return word;
+    }
+
+    /** An array of different short texts. */
+    public List<String> texts(String name, List<String> otherwise, int max) {
+        if (!has(name)) {
+            return otherwise;
+        }
+        JsonNode given = arguments.path(name);
+        if (!given.isArray() || given.size() > max || !given.valueStream().allMatch(JsonNode::isTextual)) {
+            throw invalid(name + " must be an array of at most " + max + " strings");
+        }
+        return given.valueStream()
+                .map(each -> checkLine(name, each.asText()))
+                .distinct()
+                .toList();
+    }
+
 }

@@ -1,4 +1,4 @@
-/** How log analysis declares its commands and routes to the server, which checks the rights of the caller. */
+/** The commands of extensions: their descriptors, requests and replies, and lists with filters. */
 @NullMarked
 package io.synap.extension.command;
 

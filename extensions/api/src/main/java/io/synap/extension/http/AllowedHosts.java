@@ -1,6 +1,5 @@
 package io.synap.extension.http;
 
-import io.synap.logs.ingest.source.LogSourceNetwork;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.net.InetAddress;
@@ -68,9 +67,9 @@ public final class AllowedHosts {
 
     /** @throws SynapException if the host of the URL is not allowed */
     public void check(URI url) {
-        if (!isListed(url.getHost(), LogSourceNetwork.port(url))) {
+        if (!isListed(url.getHost(), port(url))) {
             throw new SynapException(
-                    refusal, setting + " does not have the host " + url.getHost() + ":" + LogSourceNetwork.port(url));
+                    refusal, setting + " does not have the host " + url.getHost() + ":" + port(url));
         }
     }
 
@@ -78,7 +77,7 @@ public final class AllowedHosts {
     public InetAddress address(URI url, List<InetAddress> resolved) {
         return resolved.stream()
                 .filter(address -> SPECIAL.stream().noneMatch(range -> range.contains(address))
-                        || isListed(address.getHostAddress(), LogSourceNetwork.port(url)))
+                        || isListed(address.getHostAddress(), port(url)))
                 .findFirst()
                 .orElseThrow(() -> new SynapException(
                         refusal,
@@ -107,4 +106,10 @@ public final class AllowedHosts {
             return host.toLowerCase(Locale.ROOT);
         }
     }
+
+    /** Also of a URL that names none. */
+    public static int port(URI url) {
+        return url.getPort() >= 0 ? url.getPort() : url.getScheme().equalsIgnoreCase("https") ? 443 : 80;
+    }
+
 }

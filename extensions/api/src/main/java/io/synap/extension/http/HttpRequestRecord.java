@@ -36,6 +36,11 @@ public record HttpRequestRecord(
     /** The status of a request whose client has left before the response, as in nginx. */
     public static final int CLIENT_LEFT = 499;
 
+    /** The endpoint of requests that no route has taken. */
+    public static final String UNMATCHED = "(unmatched)";
+
+    public static final int PATH_CHARS_MAX = 2048;
+
     /** A record with only what is required. Its endpoint is its path. */
     public static HttpRequestRecord of(long timeMillis, String method, String path, int status, long durationMicros) {
         return new HttpRequestRecord(

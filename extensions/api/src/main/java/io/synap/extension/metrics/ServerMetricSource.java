@@ -1,6 +1,5 @@
 package io.synap.extension.metrics;
 
-import io.synap.alerting.notification.AlertTransitionBatch;
 import java.util.List;
 import java.util.SortedMap;
 
@@ -22,6 +21,6 @@ public interface ServerMetricSource {
     /** Those that have enough samples. It may wait. */
     List<Metric> metrics();
 
-    /** Called when a rule on these metrics has alerts that fire or are resolved. It does not wait. */
-    void reported(AlertTransitionBatch report);
+    /** Called when a rule on these metrics has alerts that fire and are not suppressed. It does not wait. */
+    void reported(List<FiringAlert> alerts);
 }

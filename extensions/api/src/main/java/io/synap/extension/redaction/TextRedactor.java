@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.extension.text.BoundedRegexCompiler;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -49,10 +48,6 @@ public final class TextRedactor {
         return new RedactionSettings(personal, patterns);
     }
 
-    /** With the level and the patterns of the server's configuration. */
-    public static TextRedactor of(LogProjectStore store) {
-        return new TextRedactor(store.settings().redaction());
-    }
 
     /** Also removes what {@link InvisibleCharacterFilter} does, because such a character can hide a secret from the search. */
     public String apply(String original) {

@@ -1,28 +1,23 @@
 package io.synap.extension.storage;
 
-import io.synap.jobs.BuiltInJobType;
-import io.synap.jobs.JobService;
-import io.synap.jobs.JobStore;
-import io.synap.jobs.JobType;
-import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/** Tells access control which job queues the server consumes. Stateless. */
+/** How job types are stored, so that access control knows the queues that the server consumes before jobs have started. Stateless. */
 public final class ServerJobQueues {
-    /** The name of a job queue is this and its type. */
-    public static final String PREFIX = JobStore.ROOM + ":";
+    /** It has the job types, and exists from the first use of jobs on. */
+    public static final String ROOM = ReservedNames.PREFIX + "jobs";
 
-    private static final Set<String> BUILT_IN =
-            Stream.of(BuiltInJobType.values()).map(BuiltInJobType::name).collect(Collectors.toSet());
+    /** The name of a job queue is this and its type. */
+    public static final String PREFIX = ROOM + ":";
+
+    /** The handler of the types whose jobs the server posts to a URL. */
+    public static final String WEBHOOK = "webhook";
 
     private ServerJobQueues() {}
 
-    /** @param stored returns the data of the event with a key in {@link JobService#ROOM}; empty if there is none */
-    public static boolean runsInServer(String type, UnaryOperator<String> stored) {
+    /** @param stored returns the data of the event with a key in {@link #ROOM}; empty if there is none */
+    public static boolean isWebhook(String type, UnaryOperator<String> stored) {
         // Quotes in the other texts of a type are escaped.
-        return BUILT_IN.contains(type)
-                || stored.apply("type/" + type).contains("\"handler\":\"" + JobType.WEBHOOK + "\"");
+        return stored.apply("type/" + type).contains("\"handler\":\"" + WEBHOOK + "\"");
     }
 }

@@ -1,7 +1,6 @@
 package io.synap.extension.text;
 
-import io.synap.logs.query.logql.GoTemplate;
-import io.synap.logs.query.logql.LogQlQuery;
+import io.synap.protocol.error.ErrorCode;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
@@ -29,7 +28,6 @@ public final class BoundedRegexCompiler {
 
     private static final int WORDS_MAX = 16;
     private static final String SPECIAL = "\\.+*?()|[]{}^$";
-    private static final Pattern REFERENCE = Pattern.compile("\\$(\\$|\\w+|\\{\\w+\\})");
 
     private long size;
 
@@ -63,7 +61,7 @@ public final class BoundedRegexCompiler {
 
     private void checkWork(long characters) {
         if (Math.max(size, READ_SIZE) * characters > WORK_MAX) {
-            throw LogQlQuery.refusal(
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, 
                     "the regular expressions of the query take too long for a line; use simpler ones, or filter the"
                             + " lines first");
         }
@@ -136,24 +134,6 @@ public final class BoundedRegexCompiler {
         return count;
     }
 
-    /** Puts the groups of a match in place of $1, $name and ${name}. An unknown group is empty, and $$ is a dollar sign. */
-    public static String expand(String replacement, Matcher match) {
-        StringBuilder text = new StringBuilder();
-        Matcher reference = REFERENCE.matcher(replacement);
-        int next = 0;
-        while (reference.find()) {
-            String name = reference.group().substring(1).replace("{", "").replace("}", "");
-            int group = name.matches("[0-9]{1,4}")
-                    ? Integer.parseInt(name)
-                    : match.pattern().namedGroups().getOrDefault(name, Integer.MAX_VALUE);
-            String value = name.equals("$") ? name : group <= match.groupCount() ? match.group(group) : null;
-            GoTemplate.checkLength(text.append(replacement, next, reference.start())
-                    .append(value == null ? "" : value)
-                    .length());
-            next = reference.end();
-        }
-        return text.append(replacement, next, replacement.length()).toString();
-    }
 
     private static boolean isAscii(String text) {
         for (int i = 0; i < text.length(); i++) {

@@ -1,7 +1,6 @@
 package io.synap.extension.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.parse.CharScanner;
 
 /** Builds HTML. Tags come only from templates, and every value is escaped. Confined to one thread. */
 public final class HtmlBuilder {
@@ -29,7 +28,7 @@ public final class HtmlBuilder {
 
     /** A template or a line of a log, with its variables marked. */
     public HtmlBuilder code(String text) {
-        String start = CharScanner.cut(text, CODE_CHARS_MAX);
+        String start = TextTruncation.cut(text, CODE_CHARS_MAX);
         html.append("<code>")
                 .append(escaped(start).replace("&lt;*&gt;", "<var>&lt;*&gt;</var>"))
                 .append(start.length() < text.length() ? " …" : "")

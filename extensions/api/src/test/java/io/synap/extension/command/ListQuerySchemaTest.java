@@ -3,7 +3,6 @@ package io.synap.extension.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.logs.ingest.shipper.FakeRequestHeap;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
@@ -59,7 +58,7 @@ class ListQuerySchemaTest {
             arguments.put(each.substring(0, each.indexOf('=')), each.substring(each.indexOf('=') + 1));
         }
         ExtensionRequest request = new ExtensionRequest(
-                arguments, Map.of(), InputStream.nullInputStream(), NOBODY, new FakeRequestHeap(0));
+                arguments, Map.of(), InputStream.nullInputStream(), NOBODY, null);
         return ((ExtensionReply.Value) FIELDS.answer(request, rows.stream(), row -> row)).json();
     }
 

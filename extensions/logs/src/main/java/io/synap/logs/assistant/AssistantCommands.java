@@ -12,7 +12,6 @@ import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.extension.redaction.InvisibleCharacterFilter;
-import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
@@ -190,11 +189,11 @@ public final class AssistantCommands {
     /** @param reason why no model answers; empty if the caller wants none */
     private ObjectNode byRules(AssistantQuery query, String reason, @Nullable Events events) throws IOException {
         // A budget is refused alike with and without a model.
-        var _ = AssistantPrompt.room(query, TextRedactor.of(store));
+        var _ = AssistantPrompt.room(query, store.newRedactor());
         AssistantEvidence evidence = new EvidenceCollector(store, meaning, knowledge, query).evidence();
         String notice = "No model has answered: " + reason + ". This answer comes from rules and the knowledge base.";
         String text =
-                RuleBasedAnswer.of(query, evidence, TextRedactor.of(store)) + (reason.isEmpty() ? "" : "\n\n" + notice);
+                RuleBasedAnswer.of(query, evidence, store.newRedactor()) + (reason.isEmpty() ? "" : "\n\n" + notice);
         if (events != null) {
             events.send("text", object().put("text", text));
         }
@@ -205,11 +204,11 @@ public final class AssistantCommands {
 
     private Prepared prepare(ParsedRequest parsedRequest) {
         return prompts().get(parsedRequest.query(), () -> {
-            int room = AssistantPrompt.room(parsedRequest.query(), TextRedactor.of(store));
+            int room = AssistantPrompt.room(parsedRequest.query(), store.newRedactor());
             AssistantEvidence evidence =
                     new EvidenceCollector(store, meaning, knowledge, parsedRequest.query()).evidence();
             return new Prepared(
-                    AssistantPrompt.of(parsedRequest.query(), evidence, room, TextRedactor.of(store)),
+                    AssistantPrompt.of(parsedRequest.query(), evidence, room, store.newRedactor()),
                     evidence.sources());
         });
     }

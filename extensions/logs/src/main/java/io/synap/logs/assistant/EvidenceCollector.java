@@ -1,5 +1,6 @@
 package io.synap.logs.assistant;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.logs.analysis.classify.ErrorCategory;
 import io.synap.logs.analysis.classify.PatternClassification;
@@ -8,7 +9,6 @@ import io.synap.logs.assistant.context.AnalysisPromptContext;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.query.semantic.MessageTerms;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -104,7 +104,7 @@ final class EvidenceCollector {
                 .filter(AiGateway.Message::fromUser)
                 .limit(QUESTIONS_MAX)
                 .flatMap(each ->
-                        fitting(CharScanner.cut(InvisibleCharacterFilter.of(each.text()), SEARCH_CHARS_MAX)).stream())
+                        fitting(TextTruncation.cut(InvisibleCharacterFilter.of(each.text()), SEARCH_CHARS_MAX)).stream())
                 .findFirst()
                 .orElseGet(() -> overview(AssistantEvidence.Choice.ASKED));
     }
@@ -153,7 +153,7 @@ final class EvidenceCollector {
     }
 
     private static boolean hasMost(MessageTerms question, TopPattern pattern) {
-        return question.foundIn(new MessageTerms(CharScanner.cut(pattern.template(), SEARCH_CHARS_MAX)))
+        return question.foundIn(new MessageTerms(TextTruncation.cut(pattern.template(), SEARCH_CHARS_MAX)))
                         .similar()
                 >= WORDS_SHARE_MIN;
     }
@@ -253,7 +253,7 @@ final class EvidenceCollector {
 
     private AssistantEvidence.Item withKnowledge(TopPattern pattern) {
         String text =
-                CharScanner.cut(pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
+                TextTruncation.cut(pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
         return new AssistantEvidence.Item(
                 pattern,
                 text.isBlank()

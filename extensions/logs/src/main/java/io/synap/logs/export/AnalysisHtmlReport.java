@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Renders an analysis report as a self-contained HTML page without scripts. Confined to one thread. */
-public final class AnalysisHtmlReport {
-    private static final String STYLE = ClasspathResources.text(AnalysisHtmlReport.class, "report.css");
+final class AnalysisHtmlReport {
+    private static final String STYLE = ClasspathResources.text(HtmlBuilder.class, "report.css");
     /** The empty icon keeps a browser from asking for one. */
     static final String POLICY = "default-src 'none'; style-src " + Sha256.source(STYLE)
             + "; img-src data:; base-uri 'none'; form-action 'none'";

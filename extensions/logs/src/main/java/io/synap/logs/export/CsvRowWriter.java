@@ -1,10 +1,10 @@
 package io.synap.logs.export;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.parse.SwarByteSearch;
 import io.synap.extension.text.SnakeCaseJson;
 import java.io.IOException;
@@ -220,7 +220,7 @@ final class CsvRowWriter implements ExportRowWriter {
         }
         text = guardedAfter(guardedAfter(guardedAfter(text, otherDelimiter), '\n'), '\r');
         return dialect.cuts() && text.length() > EXCEL_CHARS_MAX
-                ? CharScanner.cut(text, EXCEL_CHARS_MAX - CUT.length()) + CUT
+                ? TextTruncation.cut(text, EXCEL_CHARS_MAX - CUT.length()) + CUT
                 : text;
     }
 

@@ -7,7 +7,6 @@ import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.query.records.FilteredRecordScan;
-import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
@@ -74,7 +73,7 @@ public final class ExportCommands {
 
     private ExtensionReply ofRecords(ExtensionRequest request, ExportFormat format) {
         request.checkRange();
-        ExportDownload download = new ExportDownload(request, format, TextRedactor.of(store));
+        ExportDownload download = new ExportDownload(request, format, store.newRedactor());
         ExportRecordReader records = ExportRecordReader.of(store, request.project(), request.arguments());
         String time = store.clock()
                 .instant()
@@ -87,7 +86,7 @@ public final class ExportCommands {
     private ExtensionReply ofAnalysis(ExtensionRequest request, ExportFormat format) {
         CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text("id"));
         boolean redacts = request.flag("redact");
-        ExportDownload download = new ExportDownload(request, format, TextRedactor.of(store)).about(analysis.id());
+        ExportDownload download = new ExportDownload(request, format, store.newRedactor()).about(analysis.id());
         // A name can have what the redaction removes.
         String name = redacts || analysis.name().isEmpty()
                 ? "analysis " + analysis.id().substring(analysis.project().length() + 1)

@@ -1,9 +1,9 @@
 package io.synap.logs.export;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.parse.CharScanner;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.SynapException;
@@ -146,9 +146,9 @@ final class ExportDownload {
 
     /** The name has only letters, digits, hyphens and underscores. A client that lacks RFC 6266 gets those of ASCII. */
     private String disposition(String name) {
-        String start = CharScanner.cut(name.replaceAll("[^\\p{L}\\p{M}\\p{Nd}_]+", "-"), NAME_CHARS_MAX);
+        String start = TextTruncation.cut(name.replaceAll("[^\\p{L}\\p{M}\\p{Nd}_]+", "-"), NAME_CHARS_MAX);
         while (start.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX) {
-            start = CharScanner.cut(start, start.length() - 1);
+            start = TextTruncation.cut(start, start.length() - 1);
         }
         String file = start.replaceAll("-$", "") + "." + format.text();
         String plain = file.replaceAll("[^ -~]", "_");

@@ -7,7 +7,6 @@ import io.synap.logs.analysis.classify.ErrorCategory;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.query.records.FilteredRecordScan;
-import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.store.LogProjectDefinition;
@@ -65,7 +64,7 @@ public final class ReportExporter {
             OptionalLong missing = ExportRecordReader.of(store, analysis).missing(() -> inTime.goesOn(0));
             whole.put("records_missing", missing.isEmpty() ? null : missing.getAsLong());
         }
-        JsonNode document = options.redacted() ? TextRedactor.of(store).apply(whole) : whole;
+        JsonNode document = options.redacted() ? store.newRedactor().apply(whole) : whole;
         out.write(
                 switch (format) {
                     case HTML ->

@@ -1,6 +1,6 @@
 package io.synap.logs.ingest;
 
-import io.synap.logs.parse.CharScanner;
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.MultilineDetector;
 import io.synap.logs.parse.RawLogLine;
@@ -203,13 +203,13 @@ public final class LogIngester {
             long left = room - each.getKey().length();
             if (left > 0 && kept.size() < ATTRIBUTES_MAX) {
                 // A long value leaves capacity for those after it.
-                String value = CharScanner.cut(each.getValue(), (int) (left + 1) / 2);
+                String value = TextTruncation.cut(each.getValue(), (int) (left + 1) / 2);
                 kept.put(each.getKey(), value);
                 room = left - value.length();
             }
         }
-        String text = CharScanner.cut(line.text(), LogLineReader.LINE_BYTES_MAX);
-        String stream = CharScanner.cut(line.stream(), STREAM_CHARS_MAX);
+        String text = TextTruncation.cut(line.text(), LogLineReader.LINE_BYTES_MAX);
+        String stream = TextTruncation.cut(line.stream(), STREAM_CHARS_MAX);
         count(
                 IngestProblem.CUT,
                 text.equals(line.text()) && stream.equals(line.stream()) && kept.equals(attributes) ? 0 : 1);

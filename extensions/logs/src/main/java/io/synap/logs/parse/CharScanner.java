@@ -9,17 +9,7 @@ public final class CharScanner {
 
     private CharScanner() {}
 
-    /** The start of a text. It never ends between the halves of a surrogate pair. */
-    public static String cut(String text, int charsMax) {
-        return text.length() <= charsMax
-                ? text
-                : text.substring(0, Character.isHighSurrogate(text.charAt(charsMax - 1)) ? charsMax - 1 : charsMax);
-    }
 
-    /** As {@link #cut}, with an ellipsis after a text that was longer. */
-    public static String abridge(String text, int charsMax) {
-        return text.length() <= charsMax ? text : cut(text, charsMax) + "…";
-    }
 
     /** Zero beyond the end. */
     static char at(String text, int index) {

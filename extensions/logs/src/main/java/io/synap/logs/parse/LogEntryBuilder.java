@@ -1,5 +1,6 @@
 package io.synap.logs.parse;
 
+import io.synap.extension.text.TextTruncation;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -85,7 +86,7 @@ final class LogEntryBuilder {
         }
         boolean fits = fields.size() < FIELDS_MAX && name.length() <= NAME_CHARS_MAX;
         if (fits) {
-            fields.put(name, CharScanner.cut(value, VALUE_CHARS_MAX));
+            fields.put(name, TextTruncation.cut(value, VALUE_CHARS_MAX));
         }
         if (!fits || value.length() > VALUE_CHARS_MAX) {
             fields.put(CUT, "true");
@@ -123,10 +124,10 @@ final class LogEntryBuilder {
             timeNanos = first.timeNanos();
             format(MESSAGE);
         }
-        logger = CharScanner.cut(logger, 2 * NAME_CHARS_MAX);
-        thread = CharScanner.cut(thread, 2 * NAME_CHARS_MAX);
-        traceId = CharScanner.cut(traceId, NAME_CHARS_MAX);
-        spanId = CharScanner.cut(spanId, NAME_CHARS_MAX);
+        logger = TextTruncation.cut(logger, 2 * NAME_CHARS_MAX);
+        thread = TextTruncation.cut(thread, 2 * NAME_CHARS_MAX);
+        traceId = TextTruncation.cut(traceId, NAME_CHARS_MAX);
+        spanId = TextTruncation.cut(spanId, NAME_CHARS_MAX);
         return new ParsedLogEntry(
                 body,
                 message,

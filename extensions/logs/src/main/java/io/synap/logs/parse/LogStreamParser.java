@@ -1,5 +1,6 @@
 package io.synap.logs.parse;
 
+import io.synap.extension.text.TextTruncation;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,7 +110,7 @@ public final class LogStreamParser {
                 break;
             }
         }
-        first.message = CharScanner.cut(joined.toString(), LogLineReader.LINE_BYTES_MAX);
+        first.message = TextTruncation.cut(joined.toString(), LogLineReader.LINE_BYTES_MAX);
     }
 
     /**

@@ -1,5 +1,8 @@
 package io.synap.logs.store;
 
+import io.synap.extension.metrics.ExtensionMetrics;
+import java.util.List;
+import io.synap.extension.metrics.MetricCollector;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.DoubleAdder;
@@ -8,8 +11,8 @@ import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
-/** What this process has asked of AI providers, for the metrics. Thread-safe. */
-public final class AiCounters {
+/** What this process has asked of AI providers, for the metrics. No label names a model: projects can choose any. Thread-safe. */
+public final class AiCounters implements ExtensionMetrics {
     /** Those of one provider. */
     public static final class Calls {
         public final Map<String, LongAdder> byStatus = new ConcurrentHashMap<>();
@@ -40,4 +43,45 @@ public final class AiCounters {
     public Calls of(String provider) {
         return providers.computeIfAbsent(provider, _ -> new Calls());
     }
+
+@Override
+public void declare(Timers timers) { durations = timers.create(
+                "ai_request_duration_seconds",
+                "Time from a request to an AI provider to the end of its answer.", "provider", providers.keySet()); }
+
+@Override
+public void collect(MetricCollector to) {
+to.counter(
+                "ai_requests_total",
+                "Attempts to call an AI provider, by how they have ended.",
+                points -> providers.forEach((name, calls) -> {
+                    points.add(0, "provider", name, "status", "ok");
+                    calls.byStatus.forEach((status, count) -> points.add(count, "provider", name, "status", status));
+                }));
+        to.counter(
+                "ai_tokens_used_total",
+                "Tokens as the providers count them.",
+                points -> providers.forEach((name, calls) -> {
+                    points.add(calls.inputTokens, "provider", name, "type", "input");
+                    points.add(calls.outputTokens, "provider", name, "type", "output");
+                }));
+        to.counter(
+                "ai_cost_total",
+                "Cost of those tokens, by the prices in the settings.",
+                points -> providers.forEach((name, calls) -> points.add(calls.cost, "provider", name)));
+        to.gauge(
+                "ai_circuit_breaker_state",
+                "1 for the state of a provider's breaker.",
+                points -> providers.forEach((name, calls) -> {
+                    String present = calls.breakerState.get();
+                    for (String state : List.of("closed", "open", "half_open")) {
+                        points.add(state.equals(present) ? 1 : 0, "provider", name, "state", state);
+                    }
+                }));
+        to.counter("ai_cache_requests_total", "Questions, by whether a provider had to be asked.", points -> {
+            points.add(cacheHits, "result", "hit");
+            points.add(cacheMisses, "result", "miss");
+        });
+        to.gauge("ai_cache_entries", "Answers in the cache.", cacheEntries.getAsLong());
+}
 }

@@ -1,10 +1,8 @@
 package io.synap.logs.store;
 
-import io.synap.alerting.notification.AlertCounters;
-import io.synap.jobs.JobCounters;
-import io.synap.monitoring.replay.ReplayCounters;
-import io.synap.monitoring.request.RequestCounters;
-import io.synap.monitoring.window.RollupCounters;
+import io.synap.extension.metrics.ExtensionMetrics;
+import java.util.List;
+import io.synap.extension.metrics.MetricCollector;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** What log analysis has done in this process, for the metrics. Thread-safe. */
-public final class LogAnalysisCounters {
+/** What log analysis has done in this process, for the metrics. No label names a project or a source. Thread-safe. */
+public final class LogAnalysisCounters implements ExtensionMetrics {
     /** Accepted lines, by protocol. */
     public final Map<String, LongAdder> received = new ConcurrentHashMap<>();
 
@@ -79,12 +77,7 @@ public final class LogAnalysisCounters {
     /** 1 while the index cannot write. */
     public final AtomicLong indexPaused = new AtomicLong();
 
-    public final AlertCounters alerts = new AlertCounters();
-    public final RollupCounters windows = new RollupCounters();
-    public final JobCounters jobs = new JobCounters();
     public final AiCounters ai = new AiCounters();
-    public final RequestCounters requests = new RequestCounters();
-    public final ReplayCounters replay = new ReplayCounters();
 
     public LogAnalysisCounters() {
         for (IngestProblem each : IngestProblem.values()) {
@@ -108,4 +101,60 @@ public final class LogAnalysisCounters {
     public void problem(IngestProblem problem, long lines) {
         problems.computeIfAbsent(problem, each -> new LongAdder()).add(lines);
     }
+
+@Override
+public void declare(Timers timers) { ai.declare(timers); }
+
+@Override
+public void collect(MetricCollector to) {
+to.counter("logs_received_lines_total", "Lines that were accepted, by protocol.", points -> {
+            // So that the metric exists before the first line.
+            points.add(0, "protocol", "http");
+            received.forEach((protocol, lines) -> points.add(lines, "protocol", protocol));
+        });
+        to.counter(
+                "logs_problem_lines_total",
+                "Lines that were cut, rejected, dropped or not fully analysed, by problem.",
+                points -> problems.forEach((problem, lines) -> points.add(lines, "problem", problem.text())));
+        to.counter("logs_analyses_total", "Analyses that have ended, and stored ones that were reused.", points -> {
+            for (String outcome : List.of("completed", "failed", "cancelled", "cached")) {
+                points.add(analyses.getOrDefault(outcome, new LongAdder()), "outcome", outcome);
+            }
+        });
+        to.gauge("logs_pending_analyses", "Analyses that wait or run.", pendingAnalyses);
+        to.counter("logs_throttled_total", "How often a sender was refused or waited for a full backlog.", throttled);
+        to.counter("logs_processed_lines_total", "Lines that the worker has parsed and mined.", processed);
+        to.counter("logs_evicted_patterns_total", "Patterns that were evicted for lack of memory.", evictedPatterns);
+        to.counter("logs_checkpoints_total", "How often the worker has stored its results.", checkpoints);
+        to.counter("logs_worker_errors_total",
+                "How often the worker loaded a project again after an error.",
+                workerErrors);
+        to.counter("logs_indexed_records_total", "Records that were added to the search index.", indexed);
+        to.counter("logs_index_rebuilds_total", "How often the search index was lost or damaged.", indexRebuilds);
+        to.gauge("logs_index_bytes", "Size of the search index.", indexBytes);
+        to.gauge("logs_index_behind_batches", "Batches of records that are not indexed.", indexBehindBatches);
+        to.gauge("logs_index_behind_seconds", "For how long the search index is behind.", indexBehindSeconds);
+        to.gauge("logs_index_paused", "1 while the search index cannot write.", indexPaused);
+        to.gauge("logs_worker_memory_bytes", "Heap of the projects that the worker has loaded.", memoryBytes);
+        to.gauge("logs_worker_projects", "Projects that the worker has loaded.", loadedProjects);
+        to.gauge("logs_backlog_bytes", "Compressed input that is not processed.", backlogBytes);
+        to.gauge(
+                "logs_backlog_age_seconds",
+                "Age of the oldest input that is not processed.",
+                backlogAgeMillis.get() / 1e3);
+        to.gauge("logs_budget_bytes", "Memory of logs, jobs and API monitoring, by type.", points -> {
+            points.add(storedBytes.getAsLong(), "type", "stored");
+            points.add(storedBytesMax.getAsLong(), "type", "stored_max");
+            points.add(heapBytes(), "type", "heap");
+        });
+        to.counter(
+                "logs_budget_evictions_total",
+                "How often the budget removed records before their retention.",
+                evictions.getAsLong());
+        ai.collect(to);
+        to.gauge("logs_sources", "Sources that listen or read, and those that cannot, by state.", points -> {
+            points.add(runningSources, "state", "running");
+            points.add(failingSources, "state", "failing");
+        });
+}
 }

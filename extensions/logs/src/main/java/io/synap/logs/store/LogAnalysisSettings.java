@@ -1,12 +1,8 @@
 package io.synap.logs.store;
 
-import io.synap.alerting.notification.NotificationSettings;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.settings.AiSettings;
 import io.synap.extension.settings.LinkSettings;
-import io.synap.jobs.JobSettings;
-import io.synap.monitoring.ApiMonitorSettings;
-import io.synap.monitoring.replay.ReplaySettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,12 +25,12 @@ import java.util.Map;
  * @param allowedFolders below which files may be followed
  * @param commands the programs that sources may run, by name
  * @param allowedHosts that sources may poll
+ * @param requestRetentionBytes of the request records of a project
  */
 public record LogAnalysisSettings(
         int workerThreads,
         SemanticSearchSettings meaning,
         RedactionSettings redaction,
-        NotificationSettings notifications,
         AiSettings ai,
         long memoryBytesMax,
         long heapBytesMax,
@@ -53,6 +49,4 @@ public record LogAnalysisSettings(
         List<Path> allowedFolders,
         Map<String, String> commands,
         List<String> allowedHosts,
-        ApiMonitorSettings monitor,
-        ReplaySettings replay,
-        JobSettings jobs) {}
+        long requestRetentionBytes) {}

@@ -1,5 +1,6 @@
 package io.synap.logs.store;
 
+import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.storage.StorageBudget;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
@@ -82,7 +83,7 @@ public record LogProjectStore(
         long own = project.retentionBytes() == 0 ? Long.MAX_VALUE : project.retentionBytes();
         return RoomSettings.unchanged()
                 .keepFor(Duration.ofMillis(project.retentionMillis()))
-                .keepBytes(Math.min(own, settings.monitor().retentionBytes()));
+                .keepBytes(Math.min(own, settings.requestRetentionBytes()));
     }
 
     /**
@@ -107,4 +108,7 @@ public record LogProjectStore(
             return id;
         });
     }
+
+/** With the level and the patterns of the server's configuration. */
+public TextRedactor newRedactor() { return new TextRedactor(settings.redaction()); }
 }

@@ -1,5 +1,6 @@
 package io.synap.logs.store;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
  * methods wait for the server. Thread-safe.
  */
 public final class MetadataStore {
-    public static final String ROOM = ProjectRooms.PREFIX + "catalogue";
+    public static final String ROOM = ReservedNames.PREFIX + "catalogue";
 
     /** Each takes some hundred bytes of heap. */
     public static final int ITEMS_MAX = 100_000;

@@ -1,5 +1,6 @@
 package io.synap.logs.store;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
@@ -38,15 +39,13 @@ import java.util.stream.Stream;
  * patterns, the {@link LogSourceProgress}s and, as its last event, the {@link ProjectCheckpoint}.
  */
 public final class ProjectRooms {
-    /** The start of all names of log analysis. The braces keep its rooms in one shard. */
-    public static final String PREFIX = "{logs}:";
 
-    public static final String INPUT = PREFIX + "input:";
-    public static final String RECORDS = PREFIX + "records:";
-    public static final String REQUESTS = PREFIX + "requests:";
+    public static final String INPUT = ReservedNames.PREFIX + "input:";
+    public static final String RECORDS = ReservedNames.PREFIX + "records:";
+    public static final String REQUESTS = ReservedNames.PREFIX + "requests:";
 
     /** One room for the entries of all projects. */
-    public static final String KNOWLEDGE = PREFIX + "knowledge";
+    public static final String KNOWLEDGE = ReservedNames.PREFIX + "knowledge";
 
     /** Workers receive the id of a project on this channel when its input has grown. */
     public static final String CHANNEL = "synap.logs.input";
@@ -87,36 +86,36 @@ public final class ProjectRooms {
     }
 
     public String state() {
-        return PREFIX + "state:" + project;
+        return ReservedNames.PREFIX + "state:" + project;
     }
 
     /** A further room, of a project that has rules or corrections for the classes of its patterns. */
     public String classes() {
-        return PREFIX + "classes:" + project;
+        return ReservedNames.PREFIX + "classes:" + project;
     }
 
     /** It exists from the first snapshot of a request on. */
     public String snapshots() {
-        return PREFIX + "snapshots:" + project;
+        return ReservedNames.PREFIX + "snapshots:" + project;
     }
 
     /** It exists from the first ticket on. */
     public String tickets() {
-        return PREFIX + "tickets:" + project;
+        return ReservedNames.PREFIX + "tickets:" + project;
     }
 
     /** It exists from the first analysis on, as does {@link #results}. */
     public String analyses() {
-        return PREFIX + "analyses:" + project;
+        return ReservedNames.PREFIX + "analyses:" + project;
     }
 
     public String results() {
-        return PREFIX + "results:" + project;
+        return ReservedNames.PREFIX + "results:" + project;
     }
 
     /** @param level {@code open}, {@code minute}, {@code hour} or {@code day}; each room exists from its first window on */
     public static String windows(String level, String project) {
-        return PREFIX + level + "-windows:" + project;
+        return ReservedNames.PREFIX + level + "-windows:" + project;
     }
 
     /** Creates the rooms, or changes how many records are kept; 0 is no limit. */

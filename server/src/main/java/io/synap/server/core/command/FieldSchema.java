@@ -13,7 +13,7 @@ public final class FieldSchema {
     public static final FieldSchema NONE = new FieldSchema(List.of());
 
     /** Stands for every name of the form {@code field__operator}. */
-    static final String FILTERS = " *__*";
+    public static final String FILTERS = " *__*";
 
     private static final Set<String> TYPES = Set.of("string", "integer", "number", "boolean", "array", "object", "any");
 

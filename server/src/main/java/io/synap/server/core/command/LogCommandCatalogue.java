@@ -1,10 +1,8 @@
 package io.synap.server.core.command;
 
-import io.synap.logs.LogAnalysis;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.query.tail.LiveTailService;
-import io.synap.monitoring.window.RequestMetricFeed;
 import io.synap.server.core.quota.RateLimitClass;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
@@ -14,13 +12,9 @@ import java.util.stream.Stream;
 /** The commands of log analysis, which declares them itself. Immutable. */
 public final class LogCommandCatalogue {
     /** As log analysis declares them. */
-    public static final List<LogCommand> DECLARED = List.copyOf(LogAnalysis.commands());
+    public static final List<LogCommand> DECLARED = ExtensionRegistry.ALL.stream().flatMap(extension -> extension.commands().stream()).toList();
 
-    /** The arguments of a live tail beside the project, as {@link FieldSchema#of} reads them. */
-    public static final String TAIL_QUERY = LiveTailService.ARGUMENTS + FieldSchema.FILTERS;
 
-    /** The same for a stream of the windows of requests. */
-    public static final String WINDOW_QUERY = RequestMetricFeed.ARGUMENTS + FieldSchema.FILTERS;
 
     static final List<CommandSpec> ALL = Stream.concat(
                     DECLARED.stream().map(LogCommandCatalogue::spec),

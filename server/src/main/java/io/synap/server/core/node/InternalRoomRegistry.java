@@ -1,6 +1,6 @@
 package io.synap.server.core.node;
 
-import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.storage.ReservedNames;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * in database 0. Thread-safe.
  */
 public final class InternalRoomRegistry {
-    private static final byte[] LOGS = ProjectRooms.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] LOGS = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
     private static final byte[] AUDIT = EffectivePermissions.AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
 
     private final StorageEngine engine;

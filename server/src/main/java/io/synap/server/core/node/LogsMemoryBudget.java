@@ -1,7 +1,8 @@
 package io.synap.server.core.node;
 
-import io.synap.jobs.JobService;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.server.core.extension.ExtensionRegistry;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.StorageTrait;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -50,12 +51,11 @@ public final class LogsMemoryBudget {
     private static final long BUILT_IN_QUEUE_BYTES = 64 << 10;
 
     private static final int EVICTIONS_MAX = 64;
-    private static final byte[] PREFIX = ProjectRooms.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] PREFIX = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
     private static final byte[] BENCHMARK = LogsMemoryUsage.BENCHMARK.getBytes(StandardCharsets.UTF_8);
     private static final int SHARD = HashSlots.shardOf(PREFIX);
 
-    /** The roles of the rooms that store the results of accepted work. Refusing these would keep its input in memory. */
-    private static final Set<String> RESULTS = Set.of("records", "state", "jobs", "alerts", "alert-history");
+    private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(StorageTrait.BUILT_IN_QUEUE);
 
     /** The settings {@code logs.stored_bytes_max}, {@code logs.project_bytes_max} and {@code logs.project_ceilings}. */
     public record Limits(OptionalLong bytesMax, OptionalLong projectBytesMax, Map<String, Long> ceilings) {}
@@ -147,7 +147,7 @@ public final class LogsMemoryBudget {
             case JOB_QUEUE ->
                 Math.max(
                         (jobShare() - all.jobs() - entry.bytes) / 2,
-                        JobService.BUILT_IN_QUEUES.contains(entry.name) ? BUILT_IN_QUEUE_BYTES - entry.bytes : 0);
+                        BUILT_IN_QUEUES.contains(entry.name) ? BUILT_IN_QUEUE_BYTES - entry.bytes : 0);
             case JOB_LEDGER -> jobShare() / 2 - entry.bytes;
             case PATTERNS -> Math.min(ceiling(entry) / 2, dataShare() / 4 * 3 - all.of(Kind.PATTERNS)) - entry.bytes;
             case EVICTABLE, PINNED -> Math.min(dataShare() - all.data(), ceiling(entry) - entry.ofProject.data());
@@ -204,7 +204,7 @@ public final class LogsMemoryBudget {
 
     /** Returns the overdraft. */
     private long check(LogsMemoryUsage.Totals all, Entry entry, boolean isAppend, boolean isControl) {
-        if ((isAppend && RESULTS.contains(entry.role)) || entry.role.endsWith("-windows")) {
+        if ((isAppend && entry.has(StorageTrait.RESULTS)) || entry.has(StorageTrait.RESULTS_ON_DEMAND)) {
             return Math.max(RESERVE_BYTES_MIN, memory.maxBytes() / 8);
         }
         // Senders wait earlier, but several of them can pass that check at once.
@@ -219,7 +219,7 @@ public final class LogsMemoryBudget {
         if (isControl) {
             return UNLIMITED;
         }
-        if (!entry.role.equals("jobs")) {
+        if (!entry.has(StorageTrait.JOB_SHARE)) {
             checkPinned(all, entry);
         }
         return 0;

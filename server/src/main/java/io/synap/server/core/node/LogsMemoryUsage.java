@@ -1,8 +1,9 @@
 package io.synap.server.core.node;
 
-import io.synap.jobs.JobService;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.server.core.extension.ExtensionRegistry;
+import io.synap.extension.storage.ReservedNames;
+import java.util.Set;
+import io.synap.extension.storage.StorageTrait;
 import io.synap.engine.Shard;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.stream.StreamRoom;
@@ -17,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 /** The bytes of the rooms and queues of logs, jobs and monitoring: a scan, plus what was admitted since. Confined to their shard's lock. */
 final class LogsMemoryUsage {
     /** Rooms and queues with this prefix do not count. */
-    static final String BENCHMARK = ProjectRooms.PREFIX + "benchmark:";
+    static final String BENCHMARK = ReservedNames.PREFIX + "benchmark:";
 
     /** Charged for each room and queue, so that the budget also bounds the heap of their descriptions. */
     private static final int DESCRIPTION_BYTES = 2048;
 
-    /** The catalogue has a decoded copy on the heap. */
-    private static final int CATALOGUE_FACTOR = 4;
+    /** For a room with a decoded copy on the heap. */
+    private static final int HEAP_COPY_FACTOR = 4;
 
     /** A scan is valid for this time per room, which limits scans to a few percent of the lock's time. */
     private static final long VALID_NANOS_PER_ENTRY = 20_000;
@@ -67,7 +68,7 @@ final class LogsMemoryUsage {
     /** A room or a queue. Its name is the prefix, its role, and in most cases a colon and its project. */
     final class Entry {
         final String name;
-        final String role;
+        private final Set<StorageTrait> traits;
         /** Empty if it belongs to none. */
         final String project;
 
@@ -78,13 +79,8 @@ final class LogsMemoryUsage {
         private Entry(String name, boolean isEvictable) {
             String[] parts = name.split(":", -1);
             this.name = name;
-            role = parts[1];
-            kind = switch (role) {
-                case "input" -> Kind.BACKLOG;
-                case "jobs" -> name.equals(JobService.ROOM) ? Kind.JOB_LEDGER : Kind.JOB_QUEUE;
-                case "state" -> Kind.PATTERNS;
-                default -> isEvictable ? Kind.EVICTABLE : Kind.PINNED;
-            };
+            traits = ExtensionRegistry.traitsOf(parts[1]);
+if (has(StorageTrait.BACKLOG_SHARE)) { kind = Kind.BACKLOG; } else if (has(StorageTrait.JOB_SHARE)) { kind = parts.length == 2 ? Kind.JOB_LEDGER : Kind.JOB_QUEUE; } else if (has(StorageTrait.STATE_SHARE)) { kind = Kind.PATTERNS; } else { kind = isEvictable ? Kind.EVICTABLE : Kind.PINNED; }
             project = parts.length == 3 && kind != Kind.JOB_QUEUE ? parts[2] : "";
             ofProject = projects.computeIfAbsent(project, _ -> new Totals());
             if (kind == Kind.EVICTABLE) {
@@ -94,8 +90,10 @@ final class LogsMemoryUsage {
             all.bytes.merge(Kind.PINNED, (long) DESCRIPTION_BYTES, Long::sum);
         }
 
-        void add(long growth) {
-            long charged = name.equals(MetadataStore.ROOM) ? CATALOGUE_FACTOR * growth : growth;
+        boolean has(StorageTrait trait) { return traits.contains(trait); }
+
+void add(long growth) {
+            long charged = has(StorageTrait.COPIED_TO_HEAP) ? HEAP_COPY_FACTOR * growth : growth;
             bytes += charged;
             all.bytes.merge(kind, charged, Long::sum);
             ofProject.bytes.merge(kind, charged, Long::sum);
@@ -109,7 +107,7 @@ final class LogsMemoryUsage {
 
     /** The shard must show database 0. */
     LogsMemoryUsage(Shard shard) {
-        byte[] prefix = ProjectRooms.PREFIX.getBytes(StandardCharsets.ISO_8859_1);
+        byte[] prefix = ReservedNames.PREFIX.getBytes(StandardCharsets.ISO_8859_1);
         for (StreamRoom room : shard.streams().after(prefix)) {
             if (!count(room.name(), room.bytes(), room)) {
                 break;
@@ -128,7 +126,7 @@ final class LogsMemoryUsage {
 
     private boolean count(byte[] encoded, long bytes, @Nullable StreamRoom room) {
         String name = new String(encoded, StandardCharsets.ISO_8859_1);
-        boolean counts = name.startsWith(ProjectRooms.PREFIX);
+        boolean counts = name.startsWith(ReservedNames.PREFIX);
         if (counts && !name.startsWith(BENCHMARK)) {
             entry(name, room).add(bytes);
         }

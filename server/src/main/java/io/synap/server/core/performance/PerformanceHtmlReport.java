@@ -3,7 +3,6 @@ package io.synap.server.core.performance;
 import static io.synap.extension.text.HtmlBuilder.text;
 
 import io.synap.extension.text.HtmlBuilder;
-import io.synap.logs.export.AnalysisHtmlReport;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.ClasspathResources;
 import io.synap.extension.text.Sha256;
@@ -18,8 +17,8 @@ import java.util.stream.Collectors;
 
 /** Renders the performance monitor's report as a self-contained HTML page without scripts. Confined to one thread. */
 public final class PerformanceHtmlReport {
-    private static final String STYLE = ClasspathResources.text(AnalysisHtmlReport.class, "report.css")
-            + ClasspathResources.text(AnalysisHtmlReport.class, "performance.css");
+    private static final String STYLE = ClasspathResources.text(HtmlBuilder.class, "report.css")
+            + ClasspathResources.text(PerformanceHtmlReport.class, "performance.css");
 
     /** The Content-Security-Policy of the page. */
     public static final String POLICY = "default-src 'none'; style-src " + Sha256.source(STYLE)

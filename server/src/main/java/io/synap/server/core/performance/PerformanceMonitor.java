@@ -1,7 +1,7 @@
 package io.synap.server.core.performance;
 
+import io.synap.extension.metrics.FiringAlert;
 import io.synap.extension.metrics.ServerMetricSource;
-import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -60,7 +60,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     private final boolean enabled;
     private final PerformanceProbe probe;
     private final Clock clock;
-    private final Consumer<AlertTransitionBatch> alerts;
+    private final Consumer<List<FiringAlert>> alerts;
     private final LatencyBaselines baselines;
     private final CustomMetrics custom;
     private final Semaphore permits = new Semaphore(REQUESTS_MAX);
@@ -85,7 +85,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
             PerformanceProbe probe,
             SystemRecordService records,
             Clock clock,
-            Consumer<AlertTransitionBatch> alerts) {
+            Consumer<List<FiringAlert>> alerts) {
         this.config = config;
         this.enabled = enabled;
         this.probe = probe;
@@ -163,7 +163,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     }
 
     @Override
-    public void reported(AlertTransitionBatch report) {
+    public void reported(List<FiringAlert> report) {
         alerts.accept(report);
     }
 

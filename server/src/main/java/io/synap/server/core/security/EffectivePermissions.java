@@ -1,7 +1,9 @@
 package io.synap.server.core.security;
 
+import io.synap.server.core.extension.ExtensionRegistry;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.StorageTrait;
 import io.synap.extension.storage.ServerJobQueues;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
@@ -16,7 +18,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,11 +37,10 @@ public final class EffectivePermissions {
 
     private static final byte[] AUDIT_ROOMS = AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
 
-    private static final byte[] LOG_ROOMS = ProjectRooms.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] LOG_ROOMS = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
-    /** The rooms of log analysis with the secrets of webhooks and sources, and the hashes of the passwords of links. */
-    private static final byte[][] SECRET_ROOMS = Stream.of("catalogue", "jobs", "shares")
-            .map(name -> (ProjectRooms.PREFIX + name).getBytes(StandardCharsets.UTF_8))
+    /** The rooms of extensions with the secrets of webhooks and sources, and the hashes of the passwords of links. */
+    private static final byte[][] SECRET_ROOMS = ExtensionRegistry.namesWith(StorageTrait.SECRET).stream().map(name -> name.getBytes(StandardCharsets.UTF_8))
             .toArray(byte[][]::new);
 
     private static final byte[] JOB_QUEUES = ServerJobQueues.PREFIX.getBytes(StandardCharsets.UTF_8);
@@ -133,7 +133,7 @@ public final class EffectivePermissions {
                     if (holds && appliesTo(grant, domain, user)) {
                         everything[index] |= grant.pattern().equals("*");
                         globs.add(new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8)));
-                        if (administers || grant.pattern().startsWith(ProjectRooms.PREFIX)) {
+                        if (administers || grant.pattern().startsWith(ReservedNames.PREFIX)) {
                             logGlobs.add(globs.getLast());
                         }
                     }

@@ -1,12 +1,11 @@
 package io.synap.server.core.sentry;
 
+import io.synap.extension.metrics.FiringAlert;
+import io.synap.extension.text.TextTruncation;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.alerting.notification.AlertMatch;
-import io.synap.alerting.notification.AlertOrigin;
-import io.synap.alerting.notification.AlertTransition;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.text.SnakeCaseJson;
 import java.util.Map;
@@ -58,13 +57,13 @@ final class SentryEventPayloads {
         }
     }
 
-    static ObjectNode alert(AlertOrigin rule, AlertTransition change) {
+    static ObjectNode alert(FiringAlert alert) {
         ObjectNode event =
-                event("performance", rule.severity().equals("critical") ? "error" : rule.severity(), change.summary());
+                event("performance", alert.severity().equals("critical") ? "error" : alert.severity(), alert.summary());
         // The summary has numbers, so Sentry would make an issue of each event. A hash does not show the labels.
-        event.putArray("fingerprint").add(SnakeCaseJson.digest(rule.project(), rule.id(), change.labels()));
-        event.putObject("tags").put("project", rule.project()).put("rule", rule.id());
-        event.putObject("extra").put("value", change.value());
+        event.putArray("fingerprint").add(SnakeCaseJson.digest(alert.project(), alert.rule(), alert.labels()));
+        event.putObject("tags").put("project", alert.project()).put("rule", alert.rule());
+        event.putObject("extra").put("value", alert.value());
         return event;
     }
 
@@ -74,7 +73,7 @@ final class SentryEventPayloads {
         event.putObject("logentry")
                 .put(
                         "formatted",
-                        AlertMatch.line(new TextRedactor(TextRedactor.settings(true, Map.of())).apply(message)));
+                        TextTruncation.line(new TextRedactor(TextRedactor.settings(true, Map.of())).apply(message)));
         return event;
     }
 }

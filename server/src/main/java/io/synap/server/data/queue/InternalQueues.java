@@ -1,10 +1,12 @@
 package io.synap.server.data.queue;
 
+import io.synap.server.core.extension.ExtensionRegistry;
+import io.synap.extension.storage.ReservedNames;
+import java.util.Set;
+import io.synap.extension.storage.StorageTrait;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.jobs.JobService;
 import io.synap.extension.storage.ServerJobQueues;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.engine.stream.EventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.memory.NativeRange;
@@ -17,9 +19,11 @@ import java.util.Arrays;
 
 /** The internal queues: those that the server creates, for notifications, jobs and its benchmark. Stateless. */
 public final class InternalQueues {
-    private static final byte[] INTERNAL = ProjectRooms.PREFIX.getBytes(UTF_8);
+    private static final byte[] INTERNAL = ReservedNames.PREFIX.getBytes(UTF_8);
     private static final byte[] JOBS = ServerJobQueues.PREFIX.getBytes(UTF_8);
-    private static final Bytes JOB_ROOM = Bytes.utf8(JobService.ROOM);
+    private static final Bytes JOB_ROOM = Bytes.utf8(ServerJobQueues.ROOM);
+    private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(StorageTrait.BUILT_IN_QUEUE);
+
 
     private InternalQueues() {}
 
@@ -35,8 +39,8 @@ public final class InternalQueues {
         if (queue.length() <= JOBS.length || !RawMemory.same(queue.address(), JOBS.length, JOBS)) {
             return false;
         }
-        String type = new String(queue.toArray(), UTF_8).substring(JOBS.length);
-        return ServerJobQueues.runsInServer(type, key -> eventData(access, queue, key));
+        String name = new String(queue.toArray(), UTF_8);
+        return BUILT_IN_QUEUES.contains(name) || ServerJobQueues.isWebhook(name.substring(JOBS.length), key -> eventData(access, queue, key));
     }
 
     private static String eventData(ShardAccessor access, NativeRange queue, String key) {

@@ -1,11 +1,17 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.logs.LogAnalysis;
+import io.synap.extension.http.AccessRecordSink;
+import io.synap.monitoring.ApiMonitoringService;
+import io.synap.extension.http.GeoLocation;
+import io.synap.monitoring.geo.GeoLocationParser;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.extension.command.LogCommand;
+import io.synap.monitoring.ingest.RequestIngestCommands;
+import java.util.stream.Stream;
+import java.util.function.UnaryOperator;
 import io.synap.monitoring.request.RequestBatchEncoder;
-import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.monitoring.ApiMonitorSettings;
 import io.synap.monitoring.request.RequestCounters;
-import io.synap.client.room.NewEvent;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Stores the records of this server's own HTTP requests. Event loops fill batches, and one thread appends them.
  * Thread-safe.
  */
-public final class AccessRecordWriter {
+final class AccessRecordWriter {
     private static final Logger LOG = LoggerFactory.getLogger(AccessRecordWriter.class);
 
     /** Those that wait for the thread. */
@@ -38,7 +44,7 @@ public final class AccessRecordWriter {
     private final ExtensionHost service;
     private final ApiMonitorSettings settings;
     private final RequestCounters counters;
-    private final Clock clock;
+    private final AccessRecordSink.Options options;
     private final BlockingQueue<RequestBatchEncoder> waiting = new ArrayBlockingQueue<>(BATCHES_MAX);
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
@@ -50,24 +56,40 @@ public final class AccessRecordWriter {
     /** Whether the last append has failed. Only the first of a series is logged. */
     private volatile boolean isFailing;
 
-    AccessRecordWriter(ExtensionHost service, ApiMonitorSettings settings, Clock clock) {
+    AccessRecordWriter(ExtensionHost service, ApiMonitorSettings settings, RequestCounters counters, Clock clock) {
         this.service = service;
         this.settings = settings;
-        this.counters = service.counters().requests;
-        this.clock = clock;
+        this.counters = counters;
+        this.options = new AccessRecordSink.Options(settings.paths(),
+// A server that exports its spans to itself would record each export.
+RequestIngestCommands.COMMANDS.stream().map(LogCommand::name).toList(), Stream.concat(GeoLocationParser.HEADERS.stream(), Stream.of(settings.geoHeader())).filter(name -> !name.isEmpty()).toList(), clock);
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    public ApiMonitorSettings settings() {
-        return settings;
-    }
 
-    public Clock clock() {
-        return clock;
-    }
+AccessRecordSink newSink() { return new LoopSink(); }
+
+private final class LoopSink implements AccessRecordSink {
+private RequestBatchEncoder batch = new RequestBatchEncoder();
+
+@Override
+public AccessRecordSink.Options options() { return options; }
+
+@Override
+public GeoLocation locate(UnaryOperator<String> headers) { return GeoLocationParser.ofHeaders(headers, settings.geoHeader()); }
+
+@Override
+public boolean isEmpty() { return batch.count() == 0; }
+
+@Override
+public void add(HttpRequestRecord record) { batch.add(record); if (batch.isFull()) { flush(); } }
+
+@Override
+public void flush() { if (!isEmpty()) { submit(batch); batch = new RequestBatchEncoder(); } }
+}
 
     /** Takes a batch, or counts its records as dropped. It never waits. */
-    public void submit(RequestBatchEncoder batch) {
+    private void submit(RequestBatchEncoder batch) {
         if (!service.mayRun()) {
             counters.notWritable.add(batch.count());
         } else if (!waiting.offer(batch)) {
@@ -88,14 +110,7 @@ public final class AccessRecordWriter {
         }
         long count = batches.stream().mapToLong(RequestBatchEncoder::count).sum();
         try {
-            LogAnalysis analysis = service.analysis();
-            analysis.geoLocator().refresh();
-            List<NewEvent<byte[]>> events = batches.stream()
-                    .map(each -> settings.geoFile().isEmpty() ? each : each.located(analysis.geoLocator()::locate))
-                    .map(RequestBatchEncoder::toEvent)
-                    .toList();
-            analysis.store().ensureProject(settings.project(), true);
-            new RequestRecordStore(analysis.store(), settings.project()).appendBatches(events, false);
+            service.runtime().get(ApiMonitoringService.class).appendAccessRecords(batches);
             counters.received("edge", count);
             isFailing = false;
         } catch (RuntimeException failed) {

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * @param subject the project of the command; empty if it has none
  */
-record ExtensionCaller(
+public record ExtensionCaller(
         ClientIdentity identity,
         String address,
         OperationRequester by,
@@ -137,7 +137,7 @@ record ExtensionCaller(
         return new CompletionNotifier.Recipient(by.requestId(), by.userId(), by.hasRequestRoom());
     }
 
-    static CompletionNotifier over(CompletionPublisher.Reports reports) {
+    public static CompletionNotifier over(CompletionPublisher.Reports reports) {
         return (to, subject, type, succeeded, data) -> reports.ended(
                 new OperationRequester(to.requestId(), to.userId(), to.hasRequestRoom()),
                 new CompletionPublisher.Subject(type, type.equals("job") ? type : "project", subject),

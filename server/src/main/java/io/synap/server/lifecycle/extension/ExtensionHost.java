@@ -1,22 +1,24 @@
 package io.synap.server.lifecycle.extension;
 
+import io.synap.extension.http.AccessRecordSink;
+import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.extension.ExtensionContext;
+import io.synap.server.core.extension.ExtensionRegistry;
+import io.synap.monitoring.request.RequestCounters;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.StorageTrait;
 import io.synap.logs.LogAnalysis;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.jobs.JobService;
-import io.synap.extension.http.OutboundTransport;
 import io.synap.logs.analysis.report.AnalysisCommands;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.logs.export.share.ShareLinkCommands;
-import io.synap.logs.export.share.SharePasswordHasher;
-import io.synap.logs.ingest.source.LogSourceNetwork;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.client.SynapClient;
@@ -29,7 +31,6 @@ import io.synap.server.core.node.LogsMemoryBudget;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.completion.CompletionPublisher;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
@@ -48,12 +49,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log analysis of a server. It is created by its first command, or when the node writes and has projects. Its worker and
- * its sources run while the node may write to the shard of its rooms. Thread-safe.
+ * Hosts the extensions of a server. Their services are created by the first command, or when the node writes and has their data.
+ * Their background work runs while the node may write to the shard of their rooms. Thread-safe.
  */
 public final class ExtensionHost implements AutoCloseable {
-    /** The shard of all rooms of log analysis. */
-    static final int SHARD = HashSlots.shardOf(MetadataStore.ROOM.getBytes(StandardCharsets.UTF_8));
+    /** The shard of all rooms of extensions. */
+    static final int SHARD = HashSlots.shardOf(ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8));
 
     private static final Logger LOG = LoggerFactory.getLogger(ExtensionHost.class);
     private static final Duration HANDLERS_END = Duration.ofSeconds(1);
@@ -61,27 +62,24 @@ public final class ExtensionHost implements AutoCloseable {
 
     private final DataNode node;
     private final boolean enabled;
-    private final LogAnalysisSettings settings;
-    private final LogSourceNetwork network;
-    private final OutboundTransport outboundTransport;
-    private final CompletionPublisher.Reports reports;
-    private final SharePasswordHasher passwords;
+    private final ExtensionContext dependencies;
+private final long heapBytesMax;
     private final Supplier<ServerMetricSource> serverMetrics;
     private final Supplier<SynapClient> clients;
-    private final LogAnalysisCounters counters = new LogAnalysisCounters();
+    private final LogAnalysisCounters counters;
     private final HandlerThreadPools pools;
     private final @Nullable AccessRecordWriter accessRecords;
     private final Semaphore pollerPermits = new Semaphore(SubscriptionPoller.SUBSCRIPTIONS_MAX);
     private final LiveTailService tails = new LiveTailService(() -> analysis().store());
-    /** Starts and stops the analysis. It has a thread only while it has work. */
+    /** Starts and stops the runtime. It has a thread only while it has work. */
     private final ScheduledThreadPoolExecutor changes = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("synap-logs-role").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
-    /** Whether the node has stopped writing at some time since the analysis was started. */
+    /** Whether the node has stopped writing at some time since the runtime was started. */
     private final AtomicBoolean interrupted = new AtomicBoolean();
 
     // Written under the lock of this object.
     private volatile @Nullable SynapClient client;
-    private volatile @Nullable LogAnalysis analysis;
+    private volatile @Nullable ExtensionRuntime runtime;
     private volatile boolean started;
 
     private volatile boolean closed;
@@ -89,34 +87,29 @@ public final class ExtensionHost implements AutoCloseable {
     private volatile boolean standsBy;
     private volatile AuditLog audit = AuditLog.NONE;
 
-    /** @param clients creates the client of the analysis, at most once */
+    /** @param clients creates the client of the runtime, at most once */
     public ExtensionHost(
             DataNode node,
             boolean enabled,
-            LogAnalysisSettings settings,
-            LogSourceNetwork network,
-            OutboundTransport outboundTransport,
-            CompletionPublisher.Reports reports,
-            SharePasswordHasher passwords,
+            ExtensionContext dependencies,
             Supplier<ServerMetricSource> serverMetrics,
             int uploadsMax,
             Supplier<SynapClient> clients) {
         this.node = node;
         this.enabled = enabled;
-        this.settings = settings;
-        this.network = network;
-        this.outboundTransport = outboundTransport;
-        this.reports = reports;
-        this.passwords = passwords;
+        this.dependencies = dependencies;
+this.heapBytesMax = dependencies.get(LogAnalysisSettings.class).heapBytesMax ();
+this.counters = dependencies.get(LogAnalysisCounters.class);
         this.serverMetrics = serverMetrics;
         this.clients = clients;
-        this.pools = new HandlerThreadPools(uploadsMax, settings.heapBytesMax());
+        this.pools = new HandlerThreadPools(uploadsMax, heapBytesMax);
         LogsMemoryBudget budget = node.budget().logs();
         counters.storedBytes = () -> budget.usedBytes(node);
         counters.storedBytesMax = budget::bytesMax;
         counters.evictions = budget::evictions;
-        this.accessRecords = enabled && !settings.monitor().paths().isEmpty()
-                ? new AccessRecordWriter(this, settings.monitor(), node.clock())
+        ApiMonitorSettings monitor = dependencies.get(ApiMonitorSettings.class);
+this.accessRecords = enabled && !monitor.paths().isEmpty()
+                ? new AccessRecordWriter(this, monitor, dependencies.get(RequestCounters.class), node.clock())
                 : null;
         changes.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
         changes.allowCoreThreadTimeOut(true);
@@ -128,7 +121,7 @@ public final class ExtensionHost implements AutoCloseable {
         audit = events;
         if (enabled) {
             node.onServingChange(SHARD, this::changed);
-            if (mayRun() && hasProjects()) {
+            if (mayRun() && hasData()) {
                 changed();
             }
         }
@@ -139,7 +132,7 @@ public final class ExtensionHost implements AutoCloseable {
      * loop calls it from time to time.
      */
     public void standBy() {
-        if (enabled && !closed && !standsBy && node.role() == ReplicationRole.REPLICA && hasProjects()) {
+        if (enabled && !closed && !standsBy && node.role() == ReplicationRole.REPLICA && hasData()) {
             standsBy = true;
             changed();
         }
@@ -155,10 +148,10 @@ public final class ExtensionHost implements AutoCloseable {
 
     private synchronized void follow() {
         try {
-            if (!closed && (analysis != null || standsBy || (mayRun() && hasProjects()))) {
-                LogAnalysis present = adjusted();
+            if (!closed && (runtime != null || standsBy || (mayRun() && hasData()))) {
+                ExtensionRuntime present = adjusted();
                 if (standsBy) {
-                    present.index().start();
+                    present.standBy();
                 }
             }
         } catch (RuntimeException failed) {
@@ -174,10 +167,7 @@ public final class ExtensionHost implements AutoCloseable {
                 && node.engine().shard(SHARD).isServed();
     }
 
-    /** Jobs count as well: their schedules need the analysis. */
-    private boolean hasProjects() {
-        return hasRoom(MetadataStore.ROOM) || hasRoom(JobService.ROOM);
-    }
+private boolean hasData() { return ExtensionRegistry.namesWith(StorageTrait.ACTIVATES).stream().anyMatch(this::hasRoom); }
 
     private boolean hasRoom(String room) {
         NativeByteString name = new NativeByteString().set(room);
@@ -192,12 +182,12 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /**
-     * The analysis, which runs if the node may write. Not for event loops.
+     * The services, which run if the node may write. Not for event loops.
      *
      * @throws SynapException SHUTTING_DOWN
      */
-    public LogAnalysis analysis() {
-        LogAnalysis present = analysis;
+    public ExtensionRuntime runtime() {
+        ExtensionRuntime present = runtime;
         return present != null && started == mayRun() ? present : adjusted();
     }
 
@@ -205,22 +195,12 @@ public final class ExtensionHost implements AutoCloseable {
         if (closed) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
-        LogAnalysis present = analysis;
+        ExtensionRuntime present = runtime;
         if (present == null) {
             SynapClient own = clients.get();
             client = own;
-            present = new LogAnalysis(
-                    own,
-                    settings,
-                    name -> node.budget().logs().freeBytes(node, name),
-                    network,
-                    outboundTransport,
-                    ExtensionCaller.over(reports),
-                    passwords,
-                    serverMetrics.get(),
-                    counters,
-                    node.clock());
-            analysis = present;
+            ExtensionContext context = dependencies.copy(); context.add(own); context.add(serverMetrics.get()); present = new ExtensionRuntime(context);
+            runtime = present;
         }
         // Another node may have written in the meantime, so what the worker has loaded is void.
         // A start that has failed has left some parts running.
@@ -235,13 +215,15 @@ public final class ExtensionHost implements AutoCloseable {
         return present;
     }
 
-    AuditLog audit() {
+    /** As {@link #runtime}, for the service of log analysis. */
+public LogAnalysis analysis() { return runtime().get(LogAnalysis.class); }
+
+AuditLog audit() {
         return audit;
     }
 
     /** Null if the server does not record its own requests. */
-    public @Nullable AccessRecordWriter accessRecords() {
-        return accessRecords;
+    public @Nullable AccessRecordSink newAccessRecordSink() { return accessRecords == null ? null : accessRecords.newSink();
     }
 
     LiveTailService tails() {
@@ -252,9 +234,9 @@ public final class ExtensionHost implements AutoCloseable {
         return counters;
     }
 
-    /** Whether the analysis was created. */
+    /** Whether the runtime was created. */
     public boolean isUsed() {
-        return analysis != null;
+        return runtime != null;
     }
 
     /** @throws SynapException NOT_SUPPORTED */
@@ -271,7 +253,7 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     RequestHeapReservation newHeap() {
-        return new RequestHeapReservation(counters, settings.heapBytesMax());
+        return new RequestHeapReservation(counters, heapBytesMax);
     }
 
     boolean isStarving(LogCommand command) {
@@ -299,11 +281,11 @@ public final class ExtensionHost implements AutoCloseable {
         if (request.caller().isGone()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client has left while the request waited");
         }
-        if (command.equals(ShareLinkCommands.OPEN) && !isUsed() && !hasProjects()) {
-            // A client without a login must not start the analysis.
+        if (command.equals(ShareLinkCommands.OPEN) && !isUsed() && !hasData()) {
+            // A client without a login must not start the runtime.
             throw ShareLinkCommands.unknownLink();
         }
-        return analysis().handler(command).handle(request);
+        return runtime().handler(command).handle(request);
     }
 
     /** Everything that was acknowledged is in the rooms already. The worker gets a moment to store its results. */
@@ -315,7 +297,7 @@ public final class ExtensionHost implements AutoCloseable {
         closed = true;
         tails.close();
         pools.close(HANDLERS_END);
-        changes.execute(this::closeAnalysis);
+        changes.execute(this::closeRuntime);
         changes.shutdown();
         // Without a majority or a disk its calls would wait until their deadline; closing the client ends them.
         boolean hasEnded = HandlerThreadPools.awaitEnd(changes, WORKER_END);
@@ -328,8 +310,8 @@ public final class ExtensionHost implements AutoCloseable {
         }
     }
 
-    private synchronized void closeAnalysis() {
-        LogAnalysis present = analysis;
+    private synchronized void closeRuntime() {
+        ExtensionRuntime present = runtime;
         try {
             if (present != null) {
                 present.close();

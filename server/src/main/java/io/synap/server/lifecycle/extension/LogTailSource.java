@@ -14,7 +14,6 @@ import io.synap.logs.query.tail.TailCursor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.FieldSchema;
-import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -35,10 +34,13 @@ import java.util.Set;
 
 /** Opens live tails of projects. The start is fixed here, so a tail misses nothing after its answer. Confined to one event loop. */
 public final class LogTailSource implements SubscriptionSource {
-    private static final String COMMAND = "logs.subscribe";
-    private static final FieldSchema ARGUMENTS = FieldSchema.of(LogCommandCatalogue.TAIL_QUERY);
+    /** The arguments of a live tail beside the project, as {@link FieldSchema#of} reads them. */
+    private static final String TAIL_QUERY = LiveTailService.ARGUMENTS + FieldSchema.FILTERS;
 
-    private static final String ALL_QUERY = "project?:string " + LogCommandCatalogue.TAIL_QUERY;
+    private static final String COMMAND = "logs.subscribe";
+    private static final FieldSchema ARGUMENTS = FieldSchema.of(TAIL_QUERY);
+
+    private static final String ALL_QUERY = "project?:string " + TAIL_QUERY;
     private static final FieldSchema LOKI_ARGUMENTS = FieldSchema.of(LokiTail.ARGUMENTS);
 
     private final ExtensionHost service;
@@ -60,8 +62,8 @@ public final class LogTailSource implements SubscriptionSource {
         String path = LogCommand.PROJECT + "/logs/stream";
         String about = "The records of a project as they arrive.";
         return List.of(
-                SubscriptionRoute.events(COMMAND, path, LogCommandCatalogue.TAIL_QUERY, about, this),
-                SubscriptionRoute.webSocket(COMMAND, path, LogCommandCatalogue.TAIL_QUERY, about, this),
+                SubscriptionRoute.events(COMMAND, path, TAIL_QUERY, about, this),
+                SubscriptionRoute.webSocket(COMMAND, path, TAIL_QUERY, about, this),
                 SubscriptionRoute.events(
                         COMMAND,
                         "/api/v1/logs/stream",

@@ -9,7 +9,6 @@ import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.monitoring.window.RequestMetricFeed;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.FieldSchema;
-import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens subscriptions to the windows of requests. Confined to one event loop. */
 public final class WindowSubscriptionSource implements SubscriptionSource {
     private static final String COMMAND = "monitor.subscribe";
-    private static final String QUERY = LogCommandCatalogue.WINDOW_QUERY;
+    private static final String QUERY = RequestMetricFeed.ARGUMENTS + FieldSchema.FILTERS;
     private static final FieldSchema ARGUMENTS = FieldSchema.of(QUERY);
     private static final long PAUSE_MILLIS = 500;
 

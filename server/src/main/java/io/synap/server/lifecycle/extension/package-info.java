@@ -1,4 +1,4 @@
-/** The commands of log analysis, and when it runs. Start with {@link io.synap.server.lifecycle.extension.ExtensionDispatcher}. */
+/** Hosts the extensions: their list, their lifecycle, the threads of their commands, and their subscriptions. */
 @NullMarked
 package io.synap.server.lifecycle.extension;
 

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle.mcp;
 
+import io.synap.server.transport.mcp.McpToolCatalogue;
 import static io.synap.server.transport.mcp.McpTool.Hint.IDEMPOTENT;
 import static io.synap.server.transport.mcp.McpTool.Hint.OPEN_WORLD;
 
@@ -88,7 +89,7 @@ public final class McpLogTools {
                     .hinting(IDEMPOTENT)
                     .showing(McpLogPresenters::changedTicket));
 
-    public static final List<McpResource> RESOURCES = List.of(
+    private static final List<McpResource> RESOURCES = List.of(
             new McpResource("synap://logs", "log_projects", "The log projects.", PROJECTS),
             new McpResource(
                     "synap://logs/{project}/context", "log_context", "The latest analysis of a project.", CONTEXT),
@@ -97,7 +98,10 @@ public final class McpLogTools {
             new McpResource("synap://logs/{project}/tickets", "tickets", "The tickets of a project.", TICKETS),
             new McpResource("synap://logs/{project}/tickets/{id}", "ticket", "A ticket with its evidence.", TICKET));
 
-    private McpLogTools() {}
+    /** All tools of the server. */
+public static final McpToolCatalogue CATALOGUE = new McpToolCatalogue(ALL, RESOURCES).withDataTools();
+
+private McpLogTools() {}
 
     private static McpTool analyze() {
         return selecting(project(

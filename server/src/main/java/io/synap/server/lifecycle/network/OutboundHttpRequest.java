@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle.network;
 
+import io.synap.extension.http.AllowedHosts;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.synap.extension.http.OutboundTransport.Receiver;
-import io.synap.logs.ingest.source.LogSourceNetwork;
 import io.synap.logs.ingest.source.LogSourceNetwork.Response;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -52,7 +52,7 @@ final class OutboundHttpRequest {
             Map<String, String> headers,
             @Nullable Buffer posted) {
         boolean secure = url.getScheme().equalsIgnoreCase("https");
-        int port = LogSourceNetwork.port(url);
+        int port = AllowedHosts.port(url);
         // The host is for the header and the certificate only.
         RequestOptions options = new RequestOptions()
                 .setMethod(method)

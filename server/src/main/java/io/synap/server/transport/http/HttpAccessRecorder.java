@@ -1,18 +1,13 @@
 package io.synap.server.transport.http;
 
-import io.synap.monitoring.geo.GeoLocationParser;
-import io.synap.logs.parse.CharScanner;
-import io.synap.monitoring.request.EndpointNormalizer;
+import io.synap.extension.http.AccessRecordSink;
+import io.synap.extension.text.TextTruncation;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
-import io.synap.monitoring.request.RequestBatchEncoder;
-import io.synap.monitoring.ingest.RequestIngestCommands;
-import io.synap.monitoring.ApiMonitorSettings;
 import io.synap.extension.http.Traceparent;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.tracing.RequestSpan;
-import io.synap.server.lifecycle.extension.AccessRecordWriter;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -20,7 +15,6 @@ import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Records the requests to the paths of {@code monitor.paths}, when they are answered. It encodes each at once: another thread
@@ -32,34 +26,30 @@ final class HttpAccessRecorder {
 
     private static final int ID_CHARS_MAX = 128;
 
-    private final AccessRecordWriter records;
+    private final AccessRecordSink records;
     private final Set<String> paths;
     private final List<String> prefixes;
 
     /** Those that name a country. */
     private final List<CharSequence> geoHeaders;
 
-    /** A server that exports its spans to itself would record each export. */
-    private final List<CommandSpec> unrecorded = RequestIngestCommands.COMMANDS.stream()
-            .map(each -> CommandCatalogue.get(each.name()))
-            .toList();
+private final List<CommandSpec> unrecorded;
 
-    private RequestBatchEncoder batch = new RequestBatchEncoder();
 
     // One moment on both clocks, so that a request needs no further reading of them.
     private long baseMillis;
     private long baseNanos;
 
-    HttpAccessRecorder(AccessRecordWriter records) {
+    HttpAccessRecorder(AccessRecordSink records) {
         this.records = records;
-        ApiMonitorSettings settings = records.settings();
-        paths = Set.copyOf(settings.paths());
+        AccessRecordSink.Options options = records.options();
+unrecorded = options.excludedCommands().stream().map(CommandCatalogue::get).toList();
+        paths = Set.copyOf(options.paths());
         prefixes = paths.stream()
                 .filter(each -> each.endsWith("*"))
                 .map(each -> each.substring(0, each.length() - 1))
                 .toList();
-        geoHeaders = Stream.concat(GeoLocationParser.HEADERS.stream(), Stream.of(settings.geoHeader()))
-                .filter(name -> !name.isEmpty())
+        geoHeaders = options.geoHeaders().stream()
                 .map(HttpHeaders::createOptimized)
                 .toList();
     }
@@ -71,21 +61,19 @@ final class HttpAccessRecorder {
         if (isOthers || !matches(exchange.path()) || (entry != null && isUnrecorded(entry.command()))) {
             return;
         }
-        if (batch.count() == 0) {
-            baseMillis = records.clock().millis();
+        if (records.isEmpty()) {
+            baseMillis = records.options().clock().millis();
             baseNanos = System.nanoTime();
         }
-        batch.add(record(exchange, nanos, requestBytes, responseBytes));
-        if (batch.isFull()) {
-            flush();
-        }
+        records.add(record(exchange, nanos, requestBytes, responseBytes));
+        
     }
 
     private HttpRequestRecord record(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
         RouteTable.Entry entry = exchange.entry;
         HttpServerRequest request = exchange.request();
         String endpoint =
-                entry == null ? EndpointNormalizer.UNMATCHED : entry.route().template();
+                entry == null ? HttpRequestRecord.UNMATCHED : entry.route().template();
         // The path of a public route is a secret. One without a route can be the same with a mistake.
         String path = entry == null || entry.route().isPublic() ? endpoint : exchange.path();
         boolean isAnswered = request.response().headWritten() || exchange.status() == 101;
@@ -99,13 +87,13 @@ final class HttpAccessRecorder {
                         ? request.method().name()
                         : "_OTHER",
                 endpoint,
-                CharScanner.cut(path, EndpointNormalizer.PATH_CHARS_MAX),
+                TextTruncation.cut(path, HttpRequestRecord.PATH_CHARS_MAX),
                 "synap",
                 requestBytes,
                 responseBytes,
                 exchange.requestId(),
-                CharScanner.cut(header(request, CORRELATION_ID), ID_CHARS_MAX),
-                CharScanner.cut(header(request, CAUSATION_ID), ID_CHARS_MAX),
+                TextTruncation.cut(header(request, CORRELATION_ID), ID_CHARS_MAX),
+                TextTruncation.cut(header(request, CAUSATION_ID), ID_CHARS_MAX),
                 span == null ? sent.traceId() : span.context().getTraceId(),
                 span == null ? "" : span.context().getSpanId(),
                 sent.parentId(),
@@ -116,12 +104,7 @@ final class HttpAccessRecorder {
                 exchange.connection.sender() == null ? GeoLocation.NONE : place(request));
     }
 
-    void flush() {
-        if (batch.count() > 0) {
-            records.submit(batch);
-            batch = new RequestBatchEncoder();
-        }
-    }
+void flush() { records.flush(); }
 
     /** For a request that is forwarded and has not come from a trusted proxy: the leader trusts this member. */
     void removeGeoHeaders(MultiMap headers) {
@@ -150,8 +133,7 @@ final class HttpAccessRecorder {
     private GeoLocation place(HttpServerRequest request) {
         for (int i = 0; i < geoHeaders.size(); i++) {
             if (request.getHeader(geoHeaders.get(i)) != null) {
-                return GeoLocationParser.ofHeaders(
-                        name -> header(request, name), records.settings().geoHeader());
+                return records.locate(name -> header(request, name));
             }
         }
         return GeoLocation.NONE;

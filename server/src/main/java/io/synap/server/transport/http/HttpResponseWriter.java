@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.extension.http.AccessRecordSink;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.internal.PlatformDependent;
 import io.synap.server.core.dispatch.PendingReply;
@@ -9,7 +10,6 @@ import io.synap.server.core.node.RequestHeapBudget;
 import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.LargeValueBody;
-import io.synap.server.lifecycle.extension.AccessRecordWriter;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -55,7 +55,7 @@ final class HttpResponseWriter {
 
     /** @param gzipBytesMin the size from which replies are compressed; 0 for never */
     HttpResponseWriter(
-            Context context, int gzipBytesMin, HttpMetricsRecorder metrics, @Nullable AccessRecordWriter records) {
+            Context context, int gzipBytesMin, HttpMetricsRecorder metrics, @Nullable AccessRecordSink records) {
         this.recorder = records == null ? null : new HttpAccessRecorder(records);
         this.context = context;
         this.gzipBytesMin = gzipBytesMin;

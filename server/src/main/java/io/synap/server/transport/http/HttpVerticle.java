@@ -64,7 +64,7 @@ final class HttpVerticle extends VerticleBase {
         }
         routes = openApi.joinedWith(routes, services.admin().version());
         HttpResponseWriter replies = new HttpResponseWriter(
-                context, limits.gzipBytesMin(), setup.metrics(), services.logs().accessRecords());
+                context, limits.gzipBytesMin(), setup.metrics(), services.logs().newAccessRecordSink());
         HttpRequestDispatcher dispatcher = new HttpRequestDispatcher(
                 vertx,
                 context,

@@ -1,8 +1,7 @@
 package io.synap.server.transport.http;
 
-import io.synap.logs.query.loki.LokiApi;
-import io.synap.logs.export.share.ShareLinkPages;
-import io.synap.logs.ingest.shipper.LogLineIngestCommands;
+import io.synap.extension.Extension;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -28,20 +27,7 @@ final class ProblemDetailsWriter {
         RouteTable.Entry found = exchange.entry;
         if (found != null && found.route().dialect() == ApiDialect.SHORT) {
             writeShort(exchange.out(), code, detail);
-        } else if (found != null
-                && code.retryIsSafe()
-                && found.route().command().equals(LogLineIngestCommands.BULK_NAME)) {
-            // rsyslog would drop its lines after JSON.
-            writeText(exchange, detail);
-        } else if (found != null && found.route().command().startsWith(LokiApi.PREFIX)) {
-            // Grafana and logcli show the body as it is.
-            writeText(exchange, detail + " (" + code.name() + ")");
-        } else if (found != null && found.route().isPublic() && HttpResponseWriter.isShown(exchange)) {
-            exchange.contentType("text/html; charset=utf-8")
-                    .out()
-                    .raw(ShareLinkPages.error(code, detail).getBytes(StandardCharsets.UTF_8));
-            exchange.replyHeader(HeaderNames.CONTENT_POLICY, ShareLinkPages.POLICY);
-        } else {
+        } else if (found == null || !writeForExtension(exchange, found.route(), code, detail)) {
             exchange.contentType(HeaderNames.PROBLEM);
             JsonResultEncoder out = exchange.out();
             writeMembers(out.beginObject(), code, detail, exchange.requestId());
@@ -59,9 +45,17 @@ final class ProblemDetailsWriter {
         addHeaders(exchange, code);
     }
 
-    private static void writeText(HttpServerExchange exchange, String text) {
-        exchange.contentType("text/plain; charset=utf-8").out().raw((text + "\n").getBytes(StandardCharsets.UTF_8));
-    }
+/** Returns false if no extension has its own form for this error. */
+private static boolean writeForExtension(HttpServerExchange exchange, HttpRoute route, ErrorCode code, String detail) {
+boolean isPage = route.isPublic() && HttpResponseWriter.isShown(exchange);
+for (Extension extension : ExtensionRegistry.ALL) {
+Extension.ErrorBody body = extension.errorBody(route.command(), code, detail, isPage);
+if (body != null) {
+boolean isHtml = !body.contentSecurityPolicy().isEmpty();
+exchange.contentType(isHtml ? "text/html; charset=utf-8" : "text/plain; charset=utf-8").out().raw(body.text().getBytes(StandardCharsets.UTF_8));
+if (isHtml) { exchange.replyHeader(HeaderNames.CONTENT_POLICY, body.contentSecurityPolicy()); }
+return true; } }
+return false; }
 
     private static void writeMembers(JsonResultEncoder out, ErrorCode code, String detail, String requestId) {
         out.name("type")

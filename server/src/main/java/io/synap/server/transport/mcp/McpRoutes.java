@@ -114,7 +114,7 @@ public final class McpRoutes implements SubscriptionTransport {
     }
 
     private ObjectNode answer(JsonRpcRequest request, Predicate<McpTool> usable) {
-        Stream<McpResource> resources = McpToolCatalogue.RESOURCES.stream().filter(each -> usable.test(each.tool()));
+        Stream<McpResource> resources = settings.catalogue().get().resources().stream().filter(each -> usable.test(each.tool()));
         return switch (request.method()) {
             case "server/discover" ->
                 request.cacheable(
@@ -123,7 +123,7 @@ public final class McpRoutes implements SubscriptionTransport {
                 list(
                         request,
                         "tools",
-                        McpToolCatalogue.ALL.stream().filter(usable).map(McpTool::definition));
+                        settings.catalogue().get().tools().stream().filter(usable).map(McpTool::definition));
             case "resources/list" ->
                 list(
                         request,
@@ -166,7 +166,7 @@ public final class McpRoutes implements SubscriptionTransport {
 
     private void callTool(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> offered) {
         String name = request.text("name");
-        McpTool tool = McpToolCatalogue.ALL.stream()
+        McpTool tool = settings.catalogue().get().tools().stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -188,7 +188,7 @@ public final class McpRoutes implements SubscriptionTransport {
         if (uri.length() > McpResource.URI_CHARS_MAX) {
             throw JsonRpcRequest.invalid("a URI has at most " + McpResource.URI_CHARS_MAX + " characters");
         }
-        for (McpResource each : McpToolCatalogue.RESOURCES) {
+        for (McpResource each : settings.catalogue().get().resources()) {
             ObjectNode arguments = offered.test(each.tool()) ? each.arguments(uri) : null;
             if (arguments != null) {
                 new McpToolCall(exchange, request, each.tool(), metrics, settings).start(loop.commands(), arguments);

@@ -33,7 +33,7 @@ public record McpTool(
         BiFunction<JsonNode, McpToolInput, ObjectNode> presenter) {
 
     /** What a client should know before it lets a model call the tool. */
-    enum Hint {
+    public enum Hint {
         /** It can overwrite or remove data. */
         DESTRUCTIVE,
         /** A second call with the same arguments changes nothing more. */

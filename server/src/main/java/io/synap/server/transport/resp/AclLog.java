@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp;
 
-import io.synap.logs.parse.CharScanner;
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.MissingGrantException;
 import io.synap.server.core.security.PermissionDomain;
@@ -33,11 +33,11 @@ final class AclLog {
         }
         RespClientState client = connection.client();
         String context = inScript ? "lua" : client.transaction() != null ? "multi" : "toplevel";
-        add(connection, new Refusal(reason, context, object, CharScanner.cut(client.user(), TEXT_CHARS_MAX)));
+        add(connection, new Refusal(reason, context, object, TextTruncation.cut(client.user(), TEXT_CHARS_MAX)));
     }
 
     void loginFailed(RespConnection connection, String user) {
-        add(connection, new Refusal("auth", "toplevel", "AUTH", CharScanner.cut(user, TEXT_CHARS_MAX)));
+        add(connection, new Refusal("auth", "toplevel", "AUTH", TextTruncation.cut(user, TEXT_CHARS_MAX)));
     }
 
     private void add(RespConnection connection, Refusal refusal) {

@@ -1,5 +1,6 @@
 package io.synap.logs.mining.worker;
 
+import io.synap.extension.storage.ReservedNames;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -70,7 +71,7 @@ class ProjectLogConsumerTest {
 
     private static void deleteRooms() {
         rooms.rooms()
-                .list(ProjectRooms.PREFIX)
+                .list(ReservedNames.PREFIX)
                 .toList()
                 .forEach(room -> rooms.rooms().forceDelete(room.room()));
     }

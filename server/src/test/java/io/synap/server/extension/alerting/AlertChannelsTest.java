@@ -1,5 +1,6 @@
 package io.synap.server.extension.alerting;
 
+import io.synap.alerting.notification.AlertCounters;
 import static io.synap.server.extension.alerting.AlertFixture.CLOCK;
 import static io.synap.server.extension.alerting.AlertFixture.SERVER;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -150,7 +151,7 @@ class AlertChannelsTest {
         webhook();
         fire("failed");
         Eventually.untilAskingRarely(
-                () -> SERVER.store().counters().alerts.deadLetters.get() == 1);
+                () -> SERVER.component(AlertCounters.class).deadLetters.get() == 1);
 
         JsonNode letter = project.get("/channels/hook/dead-letters").at("/data/0");
         assertThat(letter.path("error").asText()).contains("307", "not followed");

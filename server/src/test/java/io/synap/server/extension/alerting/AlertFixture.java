@@ -1,10 +1,11 @@
 package io.synap.server.extension.alerting;
 
+import io.synap.alerting.rule.AlertService;
+import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.LogAnalysis;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.WorkerControlEvent;
@@ -31,8 +32,8 @@ public final class AlertFixture implements AutoCloseable {
         post("/channels", "{'id':'room','type':'room','room':'" + room + "'}").ok();
     }
 
-    public static LogAnalysis analysis() {
-        return TestServer.logs(SERVER.server()).analysis();
+    public static ExtensionRuntime runtime() {
+        return TestServer.logs(SERVER.server()).runtime();
     }
 
     LogServerFixture.Answer post(String below, String json) {
@@ -65,7 +66,7 @@ public final class AlertFixture implements AutoCloseable {
     }
 
     void evaluate() {
-        analysis().alerts().evaluate(id);
+        runtime().get(AlertService.class).evaluate(id);
     }
 
     /** Lets the time pass in steps of 10 seconds, each with an evaluation. */
@@ -78,9 +79,9 @@ public final class AlertFixture implements AutoCloseable {
 
     /** As a change of the leader with this time between the two. */
     void pause(Duration time) {
-        analysis().alerts().stop();
+        runtime().get(AlertService.class).stop();
         CLOCK.advance(time);
-        analysis().alerts().start();
+        runtime().get(AlertService.class).start();
         evaluate();
     }
 

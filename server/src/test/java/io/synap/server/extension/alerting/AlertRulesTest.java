@@ -1,5 +1,6 @@
 package io.synap.server.extension.alerting;
 
+import io.synap.alerting.rule.AlertService;
 import static io.synap.server.extension.alerting.AlertFixture.CLOCK;
 import static io.synap.server.extension.alerting.AlertFixture.SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -173,9 +174,9 @@ class AlertRulesTest {
         project.rule("'type':'absence','window_ms':30000");
         project.post("/rules", "{'id':'burst','channels':['room']," + ERRORS + "}")
                 .ok();
-        AlertFixture.analysis().stop();
+        AlertFixture.runtime().stop();
         try {
-            AlertFixture.analysis().alerts().start();
+            AlertFixture.runtime().get(AlertService.class).start();
             for (int i = 0; i < 6; i++) {
                 SERVER.post("/api/v1/projects/" + project.id + "/logs", i == 0 ? error("a") : "alive")
                         .ok();
@@ -185,7 +186,7 @@ class AlertRulesTest {
                     .isLessThan(CLOCK.millis() - 110_000);
             assertThat(project.told()).isEmpty();
         } finally {
-            AlertFixture.analysis().start();
+            AlertFixture.runtime().start();
         }
         project.send("alive");
         project.pass(20);
@@ -197,16 +198,16 @@ class AlertRulesTest {
     @Test
     void ruleThatCannotBeEvaluatedSaysSo() {
         project.rule("'type':'anomaly'");
-        AlertFixture.analysis().stop();
+        AlertFixture.runtime().stop();
         try {
-            AlertFixture.analysis().alerts().start();
+            AlertFixture.runtime().get(AlertService.class).start();
             SERVER.post("/api/v1/projects/" + project.id + "/logs", "alive").ok();
             project.pass(30);
             assertThat(project.get("/rules/r").path("state").asText()).isEqualTo("ok");
             project.pass(60);
             assertThat(project.get("/rules/r").path("last_error").asText()).contains("is behind");
         } finally {
-            AlertFixture.analysis().start();
+            AlertFixture.runtime().start();
         }
         project.send("alive");
         project.pass(10);
@@ -325,7 +326,7 @@ class AlertRulesTest {
         project.send(error("a"));
         project.pass(10);
         assertThat(project.get("/rules/r").has("last_error")).isTrue();
-        AlertFixture.analysis().alerts().stop();
+        AlertFixture.runtime().get(AlertService.class).stop();
         String states = "{logs}:alerts:" + project.id;
         RoomEvent<byte[]> decided =
                 project.rooms.events(states, From.first()).findFirst().orElseThrow();
@@ -334,7 +335,7 @@ class AlertRulesTest {
         assertThat(project.told()).containsExactly("firing");
 
         // As if the server had ended just after the sending.
-        AlertFixture.analysis().alerts().stop();
+        AlertFixture.runtime().get(AlertService.class).stop();
         project.rooms.rooms().publish(states, NewEvent.of(decided.value()).key("r"));
         project.pause(Duration.ZERO);
         project.pass(20);

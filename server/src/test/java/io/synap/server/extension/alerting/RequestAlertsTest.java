@@ -1,5 +1,6 @@
 package io.synap.server.extension.alerting;
 
+import io.synap.alerting.rule.AlertService;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -49,7 +50,7 @@ class RequestAlertsTest {
         project.rule("'type':'requests','metric':'error_rate','threshold':0.1,'window_ms':60000,"
                 + "'group_by':['endpoint'],'cooldown_ms':0");
         project.pass(10);
-        AlertFixture.analysis().alerts().stop();
+        AlertFixture.runtime().get(AlertService.class).stop();
         traffic.send(1, "/before", 500, 1);
         traffic.send(1, "/good", 200, 1);
         project.pause(Duration.ofHours(5));

@@ -82,7 +82,7 @@ class JobsTest {
 
     @Test
     void attemptsThatNoLookHasSeenAreCounted() {
-        JobService service = TestServer.logs(SERVER.server()).analysis().jobs();
+        JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String done = jobs.run("{}");
@@ -122,7 +122,7 @@ class JobsTest {
 
     @Test
     void aRedriveThatNoLookHasSeenEndsItsOwnRunOnly() {
-        JobService service = TestServer.logs(SERVER.server()).analysis().jobs();
+        JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = List.of(jobs.run("{}"), jobs.run("{}"), jobs.run("{}"));
         ids.forEach(_ -> jobs.queues.reject(jobs.receive(), "first"));
@@ -252,7 +252,7 @@ class JobsTest {
                     connected.add(arguments[1]);
                     return CompletableFuture.completedFuture(204);
                 });
-        JobService service = TestServer.logs(SERVER.server()).analysis().jobs();
+        JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
         JobService own = new JobService(
                 SERVER.store(),
                 outboundTransport,

@@ -1,5 +1,8 @@
 package io.synap.server.extension.jobs;
 
+import io.synap.jobs.JobCounters;
+import io.synap.jobs.JobSettings;
+import io.synap.extension.storage.ServerJobQueues;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.extension.LogServerFixture;
@@ -54,7 +57,7 @@ class SchedulesTest {
     }
 
     private static JobService service() {
-        return TestServer.logs(SERVER.server()).analysis().jobs();
+        return TestServer.logs(SERVER.server()).runtime().get(JobService.class);
     }
 
     private void create(String settings) {
@@ -132,8 +135,7 @@ class SchedulesTest {
                         store.settings(),
                         store.capacity(),
                         new LogAnalysisCounters(),
-                        holding.withZone(ZoneOffset.UTC)),
-                NOWHERE,
+                        holding.withZone(ZoneOffset.UTC)), SERVER.component(JobSettings.class), new JobCounters(), NOWHERE,
                 (_, _, _, _, _) -> {},
                 new JobService.Parts(Map::of, (_, _) -> false));
         deposed.start();
@@ -248,7 +250,7 @@ class SchedulesTest {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture idle = LogServerFixture.start(clock, "jobs.defaults_paused=false")) {
             assertThat(idle.get("/api/v1/jobs/schedules").ok().path("data")).hasSize(3);
-            assertThat(idle.client().rooms().blocking().list(JobService.ROOM)).isEmpty();
+            assertThat(idle.client().rooms().blocking().list(ServerJobQueues.ROOM)).isEmpty();
             assertThat(idle.client().queues().blocking().list().toString()).doesNotContain("jobs");
 
             idle.post(

@@ -1,5 +1,7 @@
 package io.synap.server.extension.logs;
 
+import io.synap.server.core.metrics.ExtensionMetricSource;
+import io.synap.server.lifecycle.extension.ExtensionSettings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,8 +14,6 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.SteppedClock;
-import io.synap.server.core.metrics.LogAnalysisMetrics;
-import io.synap.server.lifecycle.ExtensionWiring;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -47,7 +47,7 @@ class AiGuardsTest {
     private final String project = server.newProject();
     private final SteppedClock clock = new SteppedClock();
     private final LogAnalysisCounters counters = new LogAnalysisCounters();
-    private final LogAnalysisMetrics metrics = new LogAnalysisMetrics(counters);
+    private final ExtensionMetricSource metrics = new ExtensionMetricSource(List.of(counters));
     private final Network network = new Network();
     private AiGateway ai = with();
 
@@ -108,7 +108,7 @@ class AiGuardsTest {
                 new ArrayList<>(List.of(PROVIDER, "logs.ai.default_providers=[ai]", "logs.ai.retry_delay_millis=0"));
         all.addAll(List.of(sets));
         LogProjectStore shared = server.store();
-        var settings = ExtensionWiring.settings(SynapConfig.load(null, Map.of(), all), 0, Optional.empty());
+        var settings = ExtensionSettings.logs(SynapConfig.load(null, Map.of(), all), 0, Optional.empty());
         return new AiGateway(
                 new LogProjectStore(shared.client(), shared.catalogue(), settings, shared.capacity(), counters, clock),
                 network);

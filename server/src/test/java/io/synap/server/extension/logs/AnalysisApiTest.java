@@ -1,5 +1,6 @@
 package io.synap.server.extension.logs;
 
+import io.synap.extension.storage.ReservedNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.extension.LogServerFixture;
@@ -258,7 +259,7 @@ class AnalysisApiTest {
         assertThat(analyses.list("deleted=true").at("/metadata/kept/bytes").asLong())
                 .isZero();
         server.delete(analyses.path("?hard=true")).ok();
-        assertThat(server.client().rooms().blocking().list(ProjectRooms.PREFIX))
+        assertThat(server.client().rooms().blocking().list(ReservedNames.PREFIX))
                 .noneMatch(room -> room.room().endsWith(":" + analyses.project()));
     }
 

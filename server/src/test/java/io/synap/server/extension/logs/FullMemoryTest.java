@@ -1,11 +1,11 @@
 package io.synap.server.extension.logs;
 
+import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.LogAnalysis;
 import io.synap.jobs.JobService;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.extension.storage.StorageBudget;
@@ -21,7 +21,7 @@ class FullMemoryTest {
     @Test
     void aJobOfTheServerWaitsForMemoryAndKeepsItsAttempts() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
-            JobService service = TestServer.logs(server.server()).analysis().jobs();
+            JobService service = TestServer.logs(server.server()).runtime().get(JobService.class);
             service.stop();
             String type = "/api/v1/jobs/HEALTH_CHECK";
             String id = server.post(type + "/run", "").ok().path("id").asText();
@@ -49,7 +49,7 @@ class FullMemoryTest {
     @Test
     void backlogAndJobsDrainWhileKeysFillTheMemory() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.worker_threads=0")) {
-            JobService jobs = TestServer.logs(server.server()).analysis().jobs();
+            JobService jobs = TestServer.logs(server.server()).runtime().get(JobService.class);
             jobs.stop();
             String id = server.post("/api/v1/jobs/CLEANUP_LOGS/run", "")
                     .ok()
@@ -106,7 +106,7 @@ class FullMemoryTest {
             server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
             server.post(channels, "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"alerts\"}")
                     .ok();
-            LogAnalysis analysis = TestServer.logs(server.server()).analysis();
+            ExtensionRuntime analysis = TestServer.logs(server.server()).runtime();
             analysis.stop();
             server.client().queues().blocking().forceDelete("{logs}:notifications:shop:ops");
             exceedReserve(server);

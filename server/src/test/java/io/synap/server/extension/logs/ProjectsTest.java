@@ -1,5 +1,6 @@
 package io.synap.server.extension.logs;
 
+import io.synap.extension.storage.ReservedNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.extension.LogServerFixture;
@@ -102,7 +103,7 @@ class ProjectsTest {
         server.delete(project + "?hard=true").ok();
 
         assertThat(listed("&deleted=true")).isEmpty();
-        assertThat(rooms.rooms().list(ProjectRooms.PREFIX).map(RoomInfo::room))
+        assertThat(rooms.rooms().list(ReservedNames.PREFIX).map(RoomInfo::room))
                 .doesNotContain(rooms.input(), rooms.records(), rooms.state());
     }
 

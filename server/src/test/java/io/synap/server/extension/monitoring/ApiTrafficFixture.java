@@ -1,5 +1,6 @@
 package io.synap.server.extension.monitoring;
 
+import io.synap.monitoring.ApiMonitoringService;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.alerting.AlertFixture;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -36,7 +37,7 @@ public final class ApiTrafficFixture implements AutoCloseable {
     }
 
     static RequestRollupWorker windows() {
-        return AlertFixture.analysis().windows();
+        return AlertFixture.runtime().get(ApiMonitoringService.class).windows();
     }
 
     /** Sets the clock to this time after the start. */

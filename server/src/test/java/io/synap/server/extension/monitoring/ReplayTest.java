@@ -1,5 +1,6 @@
 package io.synap.server.extension.monitoring;
 
+import io.synap.monitoring.ApiMonitoringService;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -118,7 +119,7 @@ class ReplayTest {
                 .contains("'duration_ms':12.5", "'accept':'*/*'", "'/body/password'", "'/query/token'");
         assertThat(stored("{logs}:snapshots:" + project)).contains("/login").doesNotContain("Zq81");
         RequestSnapshotStore snapshots =
-                TestServer.logs(lab.server.server()).analysis().snapshots();
+                TestServer.logs(lab.server.server()).runtime().get(ApiMonitoringService.class).snapshots();
         assertThat(snapshots.find(project, "c1", Set.of(), 9))
                 .isEqualTo(snapshots.find(project, "", Set.of("r1"), 9))
                 .extracting(found -> found.get("id").asText())

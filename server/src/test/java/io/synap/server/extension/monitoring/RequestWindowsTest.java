@@ -1,5 +1,8 @@
 package io.synap.server.extension.monitoring;
 
+import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.monitoring.window.RollupCounters;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.DAY;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.HOUR;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.MINUTE;
@@ -237,7 +240,7 @@ class RequestWindowsTest {
     /** Two consumers without a common lock are what a change of the leader can cause. */
     @Test
     void severalConsumersCountEachRecordOnce() throws Exception {
-        RequestRollupWorker other = new RequestRollupWorker(SERVER.store());
+        RequestRollupWorker other = new RequestRollupWorker(SERVER.store(), SERVER.component(ApiMonitorSettings.class).windows(), SERVER.component(RollupCounters.class));
         other.start();
         try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
             for (int round = 0; round < 40; round++) {
@@ -276,7 +279,7 @@ class RequestWindowsTest {
         traffic.at(2 * DAY);
         traffic.process();
         traffic.close();
-        assertThat(traffic.project.rooms.rooms().list(ProjectRooms.PREFIX).map(RoomInfo::room))
+        assertThat(traffic.project.rooms.rooms().list(ReservedNames.PREFIX).map(RoomInfo::room))
                 .noneMatch(room -> room.endsWith("-windows:" + id));
 
         SERVER.store().save(SERVER.store().newProject(id));

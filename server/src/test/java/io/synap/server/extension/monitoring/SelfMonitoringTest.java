@@ -106,7 +106,7 @@ class SelfMonitoringTest {
         try (LogServerFixture server = LogServerFixture.start("monitor.paths=[/health]")) {
             AccessRecordWriter edge =
                     Objects.requireNonNull(TestServer.logs(server.server()).accessRecords());
-            RequestCounters counters = server.store().counters().requests;
+            RequestCounters counters = server.component(RequestCounters.class);
             server.store().catalogue().exclusively(() -> {
                 for (int i = 0; i < 200; i++) {
                     RequestBatchEncoder batch = new RequestBatchEncoder();

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.lifecycle.mcp.McpLogTools;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
@@ -275,7 +276,7 @@ final class HttpServerFixture implements AutoCloseable {
                         loop -> new McpRoutes(
                                 loop,
                                 "1.2.3",
-                                new McpSettings(true, "", RedactionSettings.DEFAULT),
+                                new McpSettings(true, "", RedactionSettings.DEFAULT, () -> McpLogTools.CATALOGUE),
                                 (_, _, _, _) -> {},
                                 waits),
                         loop -> new WebSocketEndpoint(loop, webSockets, buffers, WebSocketMetricsRecorder.NONE)),

@@ -1,5 +1,6 @@
 package io.synap.logs.admin.benchmark;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
@@ -70,7 +71,7 @@ final class BenchmarkWorkload implements AutoCloseable {
         kv = client.kv(Codec.bytes()).blocking();
         queues = client.queues(Codec.bytes()).blocking();
         rooms = client.rooms(Codec.bytes()).blocking();
-        name = ProjectRooms.PREFIX + "benchmark:" + run.id();
+        name = ReservedNames.PREFIX + "benchmark:" + run.id();
         value = "x".repeat(run.valueBytes()).getBytes(StandardCharsets.US_ASCII);
         keys = IntStream.range(0, KEYS).mapToObj(i -> name + ":" + i).toList();
     }

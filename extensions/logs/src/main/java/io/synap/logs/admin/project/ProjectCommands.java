@@ -1,15 +1,14 @@
 package io.synap.logs.admin.project;
 
+import java.util.function.Consumer;
+import java.util.concurrent.CopyOnWriteArrayList;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.alerting.rule.AlertService;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
-import io.synap.logs.export.share.ShareLinkCommands;
 import io.synap.logs.ingest.source.LogSourceSupervisor;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
@@ -102,25 +101,19 @@ public final class ProjectCommands {
     private final MetadataStore catalogue;
     private final LogSourceSupervisor sources;
     private final FileUploadCommands files;
-    private final AlertService alerts;
-    private final KnowledgeSuggester knowledge;
-    private final ShareLinkCommands shares;
+    private final List<Consumer<String>> removalListeners = new CopyOnWriteArrayList<>();
 
     public ProjectCommands(
             LogProjectStore store,
             LogSourceSupervisor sources,
-            FileUploadCommands files,
-            AlertService alerts,
-            KnowledgeSuggester knowledge,
-            ShareLinkCommands shares) {
+            FileUploadCommands files) {
         this.store = store;
         this.catalogue = store.catalogue();
         this.sources = sources;
-        this.files = files;
-        this.alerts = alerts;
-        this.knowledge = knowledge;
-        this.shares = shares;
-    }
+        this.files = files; }
+
+/** The listener gets the id of each project that is being removed, and removes its own data of that project. */
+public void onRemoval(Consumer<String> listener) { removalListeners.add(listener); }
 
     public Map<LogCommand, ExtensionHandler> handlers() {
         return Map.ofEntries(
@@ -187,9 +180,7 @@ public final class ProjectCommands {
         files.cancelUploads(id);
         sources.reconcile(id);
         if (hard) {
-            alerts.forget(id);
-            knowledge.forget(id);
-            shares.forget(id);
+            removalListeners.forEach(listener -> listener.accept(id));
             new ProjectRooms(store.client(), id).delete();
             // One by one, so that other projects can use the metadata store meanwhile.
             catalogue

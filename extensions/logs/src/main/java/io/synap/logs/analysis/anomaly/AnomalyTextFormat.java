@@ -1,6 +1,6 @@
 package io.synap.logs.analysis.anomaly;
 
-import io.synap.logs.parse.CharScanner;
+import io.synap.extension.text.TextTruncation;
 import java.math.BigDecimal;
 import java.math.MathContext;
 
@@ -29,6 +29,6 @@ public final class AnomalyTextFormat {
 
     /** A text of a log at the length that explanations have for it. */
     public static String cut(String text) {
-        return CharScanner.abridge(text, CHARS_MAX);
+        return TextTruncation.abridge(text, CHARS_MAX);
     }
 }

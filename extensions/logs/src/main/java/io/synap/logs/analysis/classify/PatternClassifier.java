@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.classify;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.classify.PatternClassification.Evidence;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.mining.pattern.SampledPattern;
 import io.synap.logs.store.LogProjectStore;
@@ -131,7 +131,7 @@ public final class PatternClassifier {
                         "similar:" + correction.patternId(),
                         correction.category(),
                         severity,
-                        CharScanner.cut(similar.words(), MATCHED_CHARS_MAX),
+                        TextTruncation.cut(similar.words(), MATCHED_CHARS_MAX),
                         weight));
     }
 
@@ -145,7 +145,7 @@ public final class PatternClassifier {
                 rule.id(),
                 rule.category(),
                 isOverruled ? null : rule.severity(),
-                CharScanner.cut(match.words(), MATCHED_CHARS_MAX),
+                TextTruncation.cut(match.words(), MATCHED_CHARS_MAX),
                 rounded(weight));
     }
 

@@ -1,9 +1,9 @@
 package io.synap.logs.analysis.knowledge;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.extension.text.SnakeCaseJson;
 import java.net.URI;
@@ -106,7 +106,7 @@ record KnowledgeContent(
         for (JsonNode each : values) {
             if (!each.isTextual() || !isValid.test(each.textValue())) {
                 // Only its start, because a refused link can have a password.
-                throw ExtensionRequest.invalid(rule + "; one starts with " + CharScanner.cut(each.toString(), 9));
+                throw ExtensionRequest.invalid(rule + "; one starts with " + TextTruncation.cut(each.toString(), 9));
             }
         }
         return values.valueStream().map(JsonNode::textValue).distinct().toList();

@@ -1,10 +1,10 @@
 package io.synap.logs.analysis.knowledge;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
@@ -37,7 +37,7 @@ final class KnowledgeEditor {
     private static SynapException notFound(ExtensionRequest request) {
         return new SynapException(
                 ErrorCode.KNOWLEDGE_NOT_FOUND,
-                "the project has no entry with the id '" + CharScanner.cut(request.text("id"), 64) + "'");
+                "the project has no entry with the id '" + TextTruncation.cut(request.text("id"), 64) + "'");
     }
 
     /** An entry of the project, also a deleted one. */
@@ -113,7 +113,7 @@ final class KnowledgeEditor {
                     .template();
             content = content.with(SnakeCaseJson.MAPPER
                     .createObjectNode()
-                    .put("template", CharScanner.cut(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
+                    .put("template", TextTruncation.cut(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
         }
         return save(request, before, content);
     }

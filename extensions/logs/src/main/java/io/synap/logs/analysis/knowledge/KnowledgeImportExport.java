@@ -1,11 +1,11 @@
 package io.synap.logs.analysis.knowledge;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
@@ -94,7 +94,7 @@ final class KnowledgeImportExport {
         }
         given.fieldNames().forEachRemaining(name -> {
             if (!FIELDS.has(name)) {
-                throw ExtensionRequest.invalid("unknown field '" + CharScanner.cut(name, 64) + "'");
+                throw ExtensionRequest.invalid("unknown field '" + TextTruncation.cut(name, 64) + "'");
             }
         });
         String id = KnowledgeEditor.checkId(given.get("id").textValue());

@@ -1,8 +1,8 @@
 package io.synap.logs.analysis.knowledge;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester.Reason;
 import io.synap.logs.query.semantic.MessageTerms;
-import io.synap.logs.parse.CharScanner;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -44,11 +44,11 @@ final class KnowledgeMatcher {
      * @param line an example of the pattern, or empty. It counts only for templates, because its header has other words
      */
     KnowledgeMatcher(Set<String> patternIds, List<String> texts, String line, boolean isRoutine) {
-        this.line = blanks(CharScanner.cut(line, KnowledgeContent.MESSAGE_CHARS_MAX));
+        this.line = blanks(TextTruncation.cut(line, KnowledgeContent.MESSAGE_CHARS_MAX));
         relevanceMin = isRoutine ? ROUTINE_RELEVANCE_MIN : RELEVANCE_MIN;
         this.patternIds = patternIds;
         this.texts = texts.stream()
-                .map(text -> blanks(CharScanner.cut(text, KnowledgeContent.MESSAGE_CHARS_MAX)))
+                .map(text -> blanks(TextTruncation.cut(text, KnowledgeContent.MESSAGE_CHARS_MAX)))
                 // The first line of a stack trace says the most.
                 .flatMap(text -> Stream.concat(Stream.of(text), text.lines().limit(1)))
                 .filter(text -> !text.isEmpty())
@@ -67,7 +67,7 @@ final class KnowledgeMatcher {
     /** What the vector of an entry is made of. */
     static String plain(KnowledgeContent entry) {
         String message = entry.template().isBlank() ? entry.example() : entry.template();
-        return CharScanner.cut(MessageTerms.plain(entry.title() + " " + message), VECTOR_CHARS_MAX);
+        return TextTruncation.cut(MessageTerms.plain(entry.title() + " " + message), VECTOR_CHARS_MAX);
     }
 
     /** What its own vectors are made of. */

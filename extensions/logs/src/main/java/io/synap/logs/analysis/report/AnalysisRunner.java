@@ -1,5 +1,6 @@
 package io.synap.logs.analysis.report;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.logs.query.records.FilteredRecordScan;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 final class AnalysisRunner implements AutoCloseable {
     /** Has an event for each analysis that has not ended; its key is the id, and its data says whom to report to. */
-    static final String QUEUE = ProjectRooms.PREFIX + "analysis-queue";
+    static final String QUEUE = ReservedNames.PREFIX + "analysis-queue";
 
     private static final Logger LOG = LoggerFactory.getLogger(AnalysisRunner.class);
     private static final int PROJECT_JOBS_MAX = 100;

@@ -1,5 +1,6 @@
 package io.synap.logs.analysis.report;
 
+import io.synap.extension.storage.ReservedNames;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.query.records.LogRecordQuery;
@@ -48,9 +49,9 @@ record AnalysisScope(String file, String room, ObjectNode filters) {
             var _ = scope.storedFile(store, request.project());
         }
         if (request.has("room")) {
-            if (scope.room().isEmpty() || scope.room().startsWith(ProjectRooms.PREFIX)) {
+            if (scope.room().isEmpty() || scope.room().startsWith(ReservedNames.PREFIX)) {
                 throw ExtensionRequest.invalid(
-                        "room must name a room that does not start with " + ProjectRooms.PREFIX);
+                        "room must name a room that does not start with " + ReservedNames.PREFIX);
             }
             request.caller().requireRoom(scope.room());
         }

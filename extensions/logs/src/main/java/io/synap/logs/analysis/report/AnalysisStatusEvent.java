@@ -1,8 +1,8 @@
 package io.synap.logs.analysis.report;
 
+import io.synap.extension.storage.ReservedNames;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.CompletionNotifier;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.room.RoomSettings;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public record AnalysisStatusEvent(
         String type, String analysisId, String project, String status, int progress, String error) {
-    public static final String ROOM = ProjectRooms.PREFIX + "analysis-progress";
+    public static final String ROOM = ReservedNames.PREFIX + "analysis-progress";
 
     static final RoomSettings KEPT =
             RoomSettings.unchanged().compactByKey(true).keepEvents(2000).keepFor(Duration.ofMinutes(10));

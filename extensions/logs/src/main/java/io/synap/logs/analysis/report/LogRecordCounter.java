@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.report;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.duration.TimeStepSums;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.mining.pattern.PatternLookup;
@@ -44,8 +44,8 @@ final class LogRecordCounter {
         private void add(Found record) {
             if (count++ == 0 || record.entry().level().compareTo(level) > 0) {
                 level = record.entry().level();
-                template = CharScanner.cut(record.stored().template(), TEXT_CHARS_MAX);
-                example = CharScanner.cut(record.entry().body(), EXAMPLE_CHARS_MAX);
+                template = TextTruncation.cut(record.stored().template(), TEXT_CHARS_MAX);
+                example = TextTruncation.cut(record.entry().body(), EXAMPLE_CHARS_MAX);
             }
             firstMillis = Math.min(firstMillis, record.timeMillis());
             lastMillis = Math.max(lastMillis, record.timeMillis());
@@ -96,7 +96,7 @@ final class LogRecordCounter {
     /** The most frequent first, with their present templates. */
     List<Counted> patterns(PatternLookup known) {
         patterns.forEach((id, each) -> known.find(id)
-                .ifPresent(present -> each.template = CharScanner.cut(present.template(), TEXT_CHARS_MAX)));
+                .ifPresent(present -> each.template = TextTruncation.cut(present.template(), TEXT_CHARS_MAX)));
         return patterns.values().stream()
                 .sorted(Comparator.comparingLong((Counted each) -> -each.count).thenComparing(each -> each.id))
                 .toList();

@@ -1,5 +1,6 @@
 package io.synap.logs.analysis.report;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.anomaly.AnomalyDetector;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.analysis.classify.ErrorSeverity;
@@ -7,7 +8,6 @@ import io.synap.logs.analysis.classify.PatternClassification;
 import io.synap.logs.analysis.classify.PatternClassifier;
 import io.synap.logs.analysis.correlation.CorrelationDetector;
 import io.synap.logs.analysis.duration.BottleneckDetector;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.query.records.FilteredRecordScan.Progress;
@@ -151,7 +151,7 @@ final class ReportAccumulator {
                         each.level.text(),
                         each.firstMillis,
                         each.lastMillis,
-                        CharScanner.cut(each.example, LogRecordCounter.TEXT_CHARS_MAX),
+                        TextTruncation.cut(each.example, LogRecordCounter.TEXT_CHARS_MAX),
                         classOf(each).category(),
                         classOf(each).severity(),
                         classOf(each).confidence(),

@@ -1,9 +1,9 @@
 package io.synap.logs.assistant.ai;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.synap.extension.http.OutboundTransport;
-import io.synap.logs.parse.CharScanner;
 import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.settings.AiSettings;
 import io.synap.extension.text.SnakeCaseJson;
@@ -305,7 +305,7 @@ final class AiHttpExchange implements OutboundTransport.Receiver {
     /** One short line, in which no word has a part of the key or is a masked key. */
     private String withoutKey(String said) {
         int length = Math.min(KEY_PART_CHARS, key.length());
-        String text = CharScanner.cut(said, 4 * SAID_CHARS_MAX).replaceAll("[\\p{Cc}\\s]+", " ");
+        String text = TextTruncation.cut(said, 4 * SAID_CHARS_MAX).replaceAll("[\\p{Cc}\\s]+", " ");
         String clean = WORD.matcher(text).replaceAll(word -> {
             boolean isKey = !key.isEmpty()
                     && (word.group().contains("***")
@@ -313,7 +313,7 @@ final class AiHttpExchange implements OutboundTransport.Receiver {
                                     .anyMatch(at -> word.group().contains(key.substring(at, at + length))));
             return isKey ? "[key]" : Matcher.quoteReplacement(word.group());
         });
-        return CharScanner.cut(clean, SAID_CHARS_MAX).strip();
+        return TextTruncation.cut(clean, SAID_CHARS_MAX).strip();
     }
 
     private AiProviderFailure unreachable(Throwable cause) {

@@ -7,7 +7,6 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.tokenbudget.DetailTier;
@@ -48,7 +47,7 @@ public final class PromptContextCommands {
         AnalysisPromptContext context =
                 AnalysisPromptContext.of(store, request.project(), request.text("analysis", ofCursor));
         String id = context.analysis().map(CompletedAnalysis::id).orElse("");
-        ObjectNode evidence = context.evidence(tier, TextRedactor.of(store));
+        ObjectNode evidence = context.evidence(tier, store.newRedactor());
         if (id.isEmpty()) {
             evidence.put(
                     "advice",

@@ -1,9 +1,9 @@
 package io.synap.logs.assistant.context;
 
+import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.parse.CharScanner;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.tokenbudget.DetailTier;
@@ -61,7 +61,7 @@ public record TieredProjection(String minimal, String standard, String full) {
 
     /** The start of a secret is not recognized. */
     private static String withoutLastWord(String text) {
-        return CharScanner.cut(text, Math.max(text.lastIndexOf(' ') + 1, text.length() - WORD_CHARS_MAX));
+        return TextTruncation.cut(text, Math.max(text.lastIndexOf(' ') + 1, text.length() - WORD_CHARS_MAX));
     }
 
     /** @param rows records or JSON objects */

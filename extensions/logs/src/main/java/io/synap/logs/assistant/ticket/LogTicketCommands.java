@@ -169,7 +169,7 @@ public final class LogTicketCommands {
         AnalysisPromptContext context = ticket.analysis().isEmpty()
                 ? AnalysisPromptContext.ofPresent(store, request.project())
                 : AnalysisPromptContext.of(store, request.project(), ticket.analysis());
-        TextRedactor redaction = TextRedactor.of(store);
+        TextRedactor redaction = store.newRedactor();
         ObjectNode linked = SnakeCaseJson.MAPPER
                 .createObjectNode()
                 .set("linked_patterns", context.patterns(ticket.patterns(), redaction));

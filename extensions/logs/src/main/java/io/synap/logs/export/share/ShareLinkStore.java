@@ -1,8 +1,8 @@
 package io.synap.logs.export.share;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -34,7 +34,7 @@ final class ShareLinkStore {
 
     ShareLinkStore(LogProjectStore store) {
         this.store = store;
-        this.stored = new MetadataStore(store.client(), ProjectRooms.PREFIX + "shares");
+        this.stored = new MetadataStore(store.client(), ReservedNames.PREFIX + "shares");
     }
 
     Optional<ShareLink> find(String id) {

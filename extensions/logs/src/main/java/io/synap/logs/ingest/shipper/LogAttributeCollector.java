@@ -1,7 +1,7 @@
 package io.synap.logs.ingest.shipper;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.ingest.LogIngester;
-import io.synap.logs.parse.CharScanner;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -21,8 +21,8 @@ public final class LogAttributeCollector {
     /** The first value of a name counts. An empty value is left out. */
     void put(String name, String value) {
         if (!value.isEmpty() && all.size() <= LogIngester.ATTRIBUTES_MAX && chars < CHARS_MAX) {
-            String key = CharScanner.cut(name, TEXT_CHARS_MAX);
-            String kept = CharScanner.cut(value, TEXT_CHARS_MAX);
+            String key = TextTruncation.cut(name, TEXT_CHARS_MAX);
+            String kept = TextTruncation.cut(value, TEXT_CHARS_MAX);
             chars += all.putIfAbsent(key, kept) == null ? key.length() + kept.length() : 0;
         }
     }

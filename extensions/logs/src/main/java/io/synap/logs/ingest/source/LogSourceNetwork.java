@@ -48,10 +48,6 @@ public interface LogSourceNetwork {
      */
     CompletableFuture<Response> get(URI url, InetAddress address, Map<String, String> headers, long from, int bytesMax);
 
-    /** Also of a URL that names none. */
-    static int port(URI url) {
-        return url.getPort() >= 0 ? url.getPort() : url.getScheme().equalsIgnoreCase("https") ? 443 : 80;
-    }
 
     /**
      * Counts a file that stays open among the connections of the process.

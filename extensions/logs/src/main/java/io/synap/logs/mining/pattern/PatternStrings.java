@@ -1,6 +1,7 @@
 package io.synap.logs.mining.pattern;
 
-import io.synap.logs.parse.CharScanner;
+import io.synap.extension.text.TextTruncation;
+
 
 /** Truncates, hashes and sizes the strings of patterns. */
 final class PatternStrings {
@@ -13,7 +14,7 @@ final class PatternStrings {
         if (to - from <= charsMax) {
             return text.substring(from, to);
         }
-        return CharScanner.cut(text.substring(from, from + charsMax), charsMax - 3) + "...";
+        return TextTruncation.cut(text.substring(from, from + charsMax), charsMax - 3) + "...";
     }
 
     /** Ids and stored statistics follow from it, so this function must never change. */

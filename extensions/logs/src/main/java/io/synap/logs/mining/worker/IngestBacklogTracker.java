@@ -1,5 +1,6 @@
 package io.synap.logs.mining.worker;
 
+import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
@@ -42,7 +43,7 @@ final class IngestBacklogTracker implements AutoCloseable {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(IngestBacklogTracker.class);
-    private static final String WORKERS = ProjectRooms.PREFIX + "workers";
+    private static final String WORKERS = ReservedNames.PREFIX + "workers";
     private static final int CHECKS_PER_SCAN = 60;
 
     private final SynapClient client;

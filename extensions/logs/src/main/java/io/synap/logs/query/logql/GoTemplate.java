@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A template of {@code line_format} or {@code label_format}, in a subset of Go's syntax. Immutable. */
-public record GoTemplate(List<Term> terms) {
+record GoTemplate(List<Term> terms) {
     /** The most characters of the output, and of every text on the way to it. */
     static final int LENGTH_MAX = 256 << 10;
 
@@ -39,7 +39,7 @@ public record GoTemplate(List<Term> terms) {
         return text.toString();
     }
 
-    public static void checkLength(long length) {
+    static void checkLength(long length) {
         if (length > LENGTH_MAX) {
             throw new IllegalArgumentException("the text would be longer than " + LENGTH_MAX + " characters");
         }

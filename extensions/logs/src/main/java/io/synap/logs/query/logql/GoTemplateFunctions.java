@@ -167,7 +167,7 @@ final class GoTemplateFunctions {
             int[] next = {0};
             regexes.forEachMatch(pattern, text, (Matcher match) -> {
                 result.append(text, next[0], match.start())
-                        .append(name.endsWith("Literal") ? in.text(2) : BoundedRegexCompiler.expand(in.text(2), match));
+                        .append(name.endsWith("Literal") ? in.text(2) : RegexReplacement.expand(in.text(2), match));
                 GoTemplate.checkLength(result.length());
                 next[0] = match.end();
             });

@@ -137,7 +137,7 @@ public final class LogQlQuery {
         return new MetricQueryResult(series, steps, metric instanceof MetricExpression.Scalar, evaluation.isPartial());
     }
 
-    public static SynapException refusal(String message) {
+    static SynapException refusal(String message) {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 }

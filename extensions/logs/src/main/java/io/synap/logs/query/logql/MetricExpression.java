@@ -1,6 +1,5 @@
 package io.synap.logs.query.logql;
 
-import io.synap.extension.text.BoundedRegexCompiler;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import java.util.LinkedHashMap;
@@ -48,7 +47,7 @@ interface MetricExpression {
                 Matcher matcher = pattern.matcher(labels.getOrDefault(source, ""));
                 if (matcher.matches()) {
                     try {
-                        labels.put(target, BoundedRegexCompiler.expand(replacement, matcher));
+                        labels.put(target, RegexReplacement.expand(replacement, matcher));
                     } catch (IllegalArgumentException tooLong) {
                         throw LogQlQuery.refusal("label_replace: " + tooLong.getMessage());
                     }

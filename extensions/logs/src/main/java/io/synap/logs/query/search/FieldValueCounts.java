@@ -1,8 +1,8 @@
 package io.synap.logs.query.search;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.query.index.IndexSearch;
-import io.synap.logs.parse.CharScanner;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.ProjectRooms;
 import java.util.Comparator;
@@ -70,7 +70,7 @@ final class FieldValueCounts {
     List<Group> count(IndexSearch search, ProjectRooms rooms) {
         UnaryOperator<String> present = field.equals("pattern_id")
                 ? new StoredPatternReader(rooms).presentIds()
-                : value -> CharScanner.abridge(value, VALUE_CHARS_MAX);
+                : value -> TextTruncation.abridge(value, VALUE_CHARS_MAX);
         search.countBy(field, value -> groups.computeIfAbsent(present.apply(value), this::newGroup));
         return groups.values().stream()
                 .sorted(Comparator.<Group>comparingLong(group -> -group.count).thenComparing(group -> group.value))

@@ -3,10 +3,10 @@ package io.synap.logs.ingest.shipper;
 import io.synap.extension.command.ExtensionRequest;
 
 /** A request heap budget of a given size. Confined to one thread. */
-public final class FakeRequestHeap implements ExtensionRequest.Heap {
+final class FakeRequestHeap implements ExtensionRequest.Heap {
     private long free;
 
-    public FakeRequestHeap(long free) {
+    FakeRequestHeap(long free) {
         this.free = free;
     }
 

@@ -3,15 +3,11 @@ package io.synap.logs.ingest.source;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.extension.settings.AiSettings;
 import io.synap.logs.store.AnalysisSettings;
-import io.synap.monitoring.ApiMonitorSettings;
 import io.synap.logs.store.IndexSettings;
 import io.synap.logs.store.IngestProblem;
-import io.synap.jobs.JobSettings;
 import io.synap.extension.settings.LinkSettings;
 import io.synap.logs.store.LogAnalysisSettings;
-import io.synap.alerting.notification.NotificationSettings;
 import io.synap.extension.redaction.RedactionSettings;
-import io.synap.monitoring.replay.ReplaySettings;
 import io.synap.logs.store.SemanticSearchSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -42,7 +38,6 @@ final class FakeLogSourceSink implements LogSourceSink {
                 0,
                 new SemanticSearchSettings("", 0, 0),
                 RedactionSettings.DEFAULT,
-                NotificationSettings.NONE,
                 AiSettings.NONE,
                 0,
                 0,
@@ -61,9 +56,7 @@ final class FakeLogSourceSink implements LogSourceSink {
                 folders,
                 Map.of(),
                 hosts,
-                ApiMonitorSettings.NONE,
-                ReplaySettings.NONE,
-                JobSettings.NONE));
+                0));
     }
 
     @Override

@@ -1,0 +1,26 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.synap</groupId>
+    <artifactId>synap</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>synap-alerting</artifactId>
+  <name>Synap alerting</name>
+  <description>Evaluates alert rules and delivers their notifications.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-analysis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-api-monitoring</artifactId>
+    </dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,5 @@
+/** The API monitoring extension. Start at {@link io.synap.monitoring.ApiMonitoringExtension}. */
+@NullMarked
+package io.synap.monitoring;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,42 @@
+package io.synap.extension;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.extension.metrics.ExtensionMetrics;
+import java.util.List;
+import io.synap.extension.command.LogCommand;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import io.synap.extension.storage.ReservedNames;
+import java.util.Set;
+import io.synap.extension.storage.StorageTrait;
+
+/**
+ * A feature that keeps its data in the server's rooms and queues, as a client. Stateless.
+ *
+ * <p>The server reads the declarations when it starts, also if extensions are switched off. So only {@link #newService} may load the
+ * implementation.
+ */
+public interface Extension {
+    /** @param contentSecurityPolicy empty for plain text; otherwise the text is HTML */
+    record ErrorBody(String text, String contentSecurityPolicy) {}
+
+    List<LogCommand> commands();
+
+    /** The rooms and queues that need special treatment, by their name after {@link ReservedNames#PREFIX} and before the project. */
+    Map<String, Set<StorageTrait>> reservedNames();
+
+    /** Creates the counters of one server. They become part of its {@link ExtensionContext}. */
+    List<ExtensionMetrics> newMetrics();
+
+    /** Called once for a server, at the first use of any extension. It starts nothing. */
+    ExtensionService newService(ExtensionContext context);
+
+    /**
+     * The body of an HTTP error for clients that cannot read RFC 9457 problems; null for all others.
+     *
+     * @param isPage whether a browser has navigated to a public route
+     */
+    default @Nullable ErrorBody errorBody(String command, ErrorCode code, String detail, boolean isPage) {
+        return null;
+    }
+}

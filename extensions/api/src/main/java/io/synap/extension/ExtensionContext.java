@@ -1,0 +1,34 @@
+package io.synap.extension;
+
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.List;
+
+/**
+ * The dependencies of extensions, by type: the client, the clock, the network, settings, counters, and the services of other
+ * extensions. Thread-safe.
+ */
+public final class ExtensionContext {
+    private final List<Object> components;
+
+    public ExtensionContext(List<?> components) {
+        this.components = new CopyOnWriteArrayList<>(components);
+    }
+
+    public ExtensionContext copy() {
+        return new ExtensionContext(components);
+    }
+
+    public void add(Object component) {
+        components.add(component);
+    }
+
+    /** @throws IllegalStateException if no component has this type */
+    public <T> T get(Class<T> type) {
+        for (Object each : components) {
+            if (type.isInstance(each)) {
+                return type.cast(each);
+            }
+        }
+        throw new IllegalStateException("no component has the type " + type.getName());
+    }
+}

@@ -1,0 +1,22 @@
+package io.synap.extension;
+
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.LogCommand;
+import java.util.Map;
+
+/** An extension in one server: its handlers and its background work. Thread-safe. */
+public interface ExtensionService {
+    Map<LogCommand, ExtensionHandler> handlers();
+
+    /** Starts the background work, when the node accepts writes. Idempotent. */
+    void start();
+
+    /** Stops the background work, when the node no longer accepts writes. Commands that read still work. Idempotent. */
+    void stop();
+
+    /** Warms caches on a follower, which can become the leader. */
+    default void standBy() {}
+
+    /** Called after the last {@link #stop}. */
+    default void close() {}
+}

@@ -1,0 +1,19 @@
+package io.synap.extension.text;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class TextTruncationTest {
+    @Test
+    void aCutNeverSplitsASurrogatePair() {
+        assertThat(TextTruncation.cut("a😀b", 2)).isEqualTo("a");
+        assertThat(TextTruncation.cut("a😀b", 3)).isEqualTo("a😀");
+    }
+
+    @Test
+    void onlyALongerTextGetsAnEllipsis() {
+        assertThat(TextTruncation.abridge("a😀b", 2)).isEqualTo("a…");
+        assertThat(TextTruncation.abridge("a😀b", 4)).isEqualTo("a😀b");
+    }
+}

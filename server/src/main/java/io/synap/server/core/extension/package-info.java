@@ -1,0 +1,5 @@
+/** What the installed extensions declare, for the core, which imports none of them. */
+@NullMarked
+package io.synap.server.core.extension;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,63 @@
+package io.synap.server.core.metrics;
+
+import java.util.ArrayList;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import io.synap.extension.metrics.ExtensionMetrics;
+import java.util.List;
+import java.util.Map;
+import io.synap.extension.metrics.MetricCollector;
+import java.util.function.ObjLongConsumer;
+import java.util.Set;
+
+/** Exposes the metrics that extensions declare. Thread-safe. */
+public final class ExtensionMetricSource implements MetricSource {
+    private final List<ExtensionMetrics> metrics;
+    private final List<MetricSource> timers = new ArrayList<>();
+
+    private record FamilyCollector(MetricFamilies families) implements MetricCollector {
+        @Override
+        public void counter(String name, String help, Consumer<Samples> values) {
+            families.counter(name, help, points -> values.accept(points::add));
+        }
+
+        @Override
+        public void gauge(String name, String help, Consumer<Samples> values) {
+            families.gauge(name, help, points -> values.accept(points::add));
+        }
+    }
+
+    public ExtensionMetricSource(List<ExtensionMetrics> metrics) {
+        this.metrics = metrics;
+        for (ExtensionMetrics each : metrics) {
+            each.declare(this::newTimer);
+        }
+    }
+
+    private ObjLongConsumer<String> newTimer(String name, String help, String label, Set<String> values) {
+        Map<String, Histogram> series = new ConcurrentHashMap<>();
+        timers.add(to -> to.histogram(name, help, points -> series.forEach((value, times) -> points.add(times, label, value))));
+        return (value, millis) -> {
+            series.keySet().retainAll(values);
+            series.computeIfAbsent(value, _ -> Histogram.ofWork()).record(millis);
+        };
+    }
+
+    /** Only these metrics, for a process that is no server. */
+    public String text() {
+        MetricFamilies families =
+                new MetricFamilies(ExpositionFormat.PROMETHEUS, "synap_", Map.of(), (family, cause) -> {
+                    throw new IllegalStateException(family, cause);
+                });
+        collect(families);
+        StringBuilder page = new StringBuilder();
+        families.writeTo(page);
+        return page.toString();
+    }
+
+    @Override
+    public void collect(MetricFamilies to) {
+        metrics.forEach(each -> each.collect(new FamilyCollector(to)));
+        timers.forEach(each -> each.collect(to));
+    }
+}

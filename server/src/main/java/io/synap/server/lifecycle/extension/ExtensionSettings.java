@@ -1,0 +1,136 @@
+package io.synap.server.lifecycle.extension;
+
+import io.synap.server.config.AiConfig;
+import io.synap.extension.settings.AiSettings;
+import io.synap.logs.store.AnalysisSettings;
+import io.synap.monitoring.ApiMonitorSettings;
+import java.time.Duration;
+import io.synap.logs.store.IndexSettings;
+import io.synap.jobs.JobSettings;
+import io.synap.server.config.JobsConfig;
+import io.synap.extension.settings.LinkSettings;
+import java.util.List;
+import java.util.Locale;
+import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.server.config.LogsConfig;
+import java.util.Map;
+import io.synap.server.config.MonitorConfig;
+import io.synap.alerting.notification.NotificationSettings;
+import java.util.Optional;
+import java.nio.file.Path;
+import io.synap.server.config.ReplayConfig;
+import io.synap.monitoring.replay.ReplaySettings;
+import io.synap.monitoring.window.RollupSettings;
+import io.synap.logs.store.SemanticSearchSettings;
+import io.synap.server.config.SynapConfig;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.server.config.WindowsConfig;
+
+/** Converts the server's configuration to the settings of the extensions. Stateless. */
+public final class ExtensionSettings {
+private ExtensionSettings() {}
+
+/** @param roomsBytesMax the memory for rooms; 0 for no limit */
+public static List<Record> of(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
+return List.of(logs(all, roomsBytesMax, data), notifications(all.logs()), monitor(all.monitor()), replay(all.replay(), roomsBytesMax), jobs(all.jobs())); }
+
+    /**
+     * The settings of log analysis.
+     *
+     * @param roomsBytesMax the memory for rooms; 0 for no limit
+     */
+    public static LogAnalysisSettings logs(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
+        LogsConfig config = all.logs();
+        return new LogAnalysisSettings(
+                config.workerThreads(),
+                new SemanticSearchSettings(
+                        config.modelFolder().orElse(""),
+                        Math.min(config.vectorBytesMax(), config.heapBytes() / 3),
+                        config.knowledgeEntriesMax()),
+                TextRedactor.settings(config.redaction().equals("personal"), config.redactionPatterns()),
+                
+                ai(config.ai(), System.getenv()),
+                Math.min(config.memoryBytesMax(), config.heapBytes() / 8 * 5),
+                config.heapBytes(),
+                new IndexSettings(
+                        data.map(folder -> folder.resolve("log-index")),
+                        config.indexFreeBytesMin(),
+                        Duration.ofMillis(config.searchTimeoutMillis())),
+                Duration.ofDays(config.retentionDays()),
+                roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 4),
+                config.backlogBytesMax(),
+                config.requestBytesMax(),
+                config.uploadBytesMax(),
+                new AnalysisSettings(
+                        config.analysesMax(),
+                        Math.min(config.analysesBytesMax(), roomsBytesMax == 0 ? Long.MAX_VALUE : roomsBytesMax / 4)),
+                new LinkSettings(
+                        all.http().publicUrl().orElse("").replaceFirst("/$", ""),
+                        config.sharing(),
+                        Duration.ofDays(config.shareDaysMax())),
+                config.scanCommand().orElse(""),
+                config.scanIcap().orElse(""),
+                config.listenHost(),
+                config.allowedPorts(),
+                config.allowedFolders().stream().map(Path::of).toList(),
+                config.commands(),
+                config.allowedHosts(),
+                all.monitor().retentionBytes());
+    }
+
+    public static AiSettings ai(AiConfig config, Map<String, String> environment) {
+return new AiSettings(config.resolveProviders(environment),
+                config.defaultProviders(),
+                config.specialAddresses(),
+                Duration.ofMillis(config.timeoutMillis()),
+                config.attempts(),
+                Duration.ofMillis(config.retryDelayMillis()),
+                config.breakerFailures(),
+                Duration.ofSeconds(config.breakerSeconds()),
+                Duration.ofSeconds(config.cacheSeconds()),
+                config.cacheEntriesMax(),
+                config.cacheBytesMax());
+    }
+
+private static NotificationSettings notifications(LogsConfig config) { return new NotificationSettings(
+                        config.webhookHosts(),
+                        config.mailRecipients(),
+                        config.smtpHost().isPresent()); }
+
+    private static ApiMonitorSettings monitor(MonitorConfig config) {
+        return new ApiMonitorSettings(
+                config.paths(),
+                config.project(),
+                
+                config.geoHeader().orElse("").toLowerCase(Locale.ROOT),
+                config.geoFile().orElse(""),
+                rollups(config.windows()));
+    }
+
+    private static RollupSettings rollups(WindowsConfig config) {
+        return new RollupSettings(
+                Duration.ofMinutes(config.graceMinutes()),
+                config.endpointsMax(),
+                new RollupSettings.WindowRetention(Duration.ofDays(config.minuteDays()), config.minuteBytes()),
+                new RollupSettings.WindowRetention(Duration.ofDays(config.hourDays()), config.hourBytes()),
+                new RollupSettings.WindowRetention(Duration.ofDays(config.dayDays()), config.dayBytes()));
+    }
+
+    /** @param roomsBytesMax the memory for rooms; 0 for no limit */
+    private static ReplaySettings replay(ReplayConfig config, long roomsBytesMax) {
+        return new ReplaySettings(
+                config.allowedHosts(),
+                config.blockedPaths(),
+                Duration.ofMillis(config.timeoutMillis()),
+                config.concurrentMax(),
+                config.redaction().equals("personal"),
+                (int) config.bodyBytesMax(),
+                config.snapshotsPerSecond(),
+                Duration.ofHours(config.retentionHours()),
+                roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 8));
+    }
+
+    private static JobSettings jobs(JobsConfig config) {
+        return new JobSettings(config.webhookHosts(), config.waitingMax(), config.historyMax(), config.defaultsPaused());
+    }
+}
