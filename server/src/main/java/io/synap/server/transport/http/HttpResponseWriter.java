@@ -1,12 +1,12 @@
 package io.synap.server.transport.http;
 
-import io.synap.extension.http.AccessRecordSink;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.internal.PlatformDependent;
+import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.core.dispatch.PendingReply;
+import io.synap.server.core.limit.ConnectionBufferBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.logging.LogContext;
-import io.synap.server.core.node.ConnectionBufferBudget;
-import io.synap.server.core.node.RequestHeapBudget;
 import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.LargeValueBody;

@@ -1,5 +1,19 @@
 package io.synap.server.core.hook;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.core.hook.FakeHookBackend.Reply;
+import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.process.RespClient;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import static io.synap.server.core.hook.HookServerFixture.BACKEND;
 import static io.synap.server.core.hook.HookServerFixture.SERVER;
 import static io.synap.server.core.hook.HookServerFixture.admin;
@@ -10,21 +24,6 @@ import static io.synap.server.core.hook.HookServerFixture.send;
 import static io.synap.server.core.hook.HookServerFixture.socket;
 import static io.synap.server.core.hook.HookServerFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.core.hook.FakeHookBackend.Reply;
-import io.synap.server.core.node.RequestHeapBudget;
-import io.synap.server.extension.LogServerFixture;
-import io.synap.server.process.RespClient;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The subscribe and publish hooks, and the other rules of the namespaces in {@link FakeHookBackend#settings}. */
 @Timeout(60)
