@@ -30,7 +30,19 @@ final class ReferenceBuilds {
     /** The files that the server and its launcher are made from. Reference commits can have the module {@code analysis}. */
     private static final List<String> SOURCES = Stream.concat(
                     Stream.of("pom.xml", ".mvn", "synap"),
-                    Stream.of("protocol", "engine", "replication", "client-java", "cli", "extensions/api", "extensions/logs", "extensions/jobs", "extensions/api-monitoring", "extensions/alerting", "analysis", "server")
+                    Stream.of(
+                                    "protocol",
+                                    "engine",
+                                    "replication",
+                                    "client-java",
+                                    "cli",
+                                    "extensions/api",
+                                    "extensions/logs",
+                                    "extensions/jobs",
+                                    "extensions/api-monitoring",
+                                    "extensions/alerting",
+                                    "analysis",
+                                    "server")
                             .flatMap(module -> Stream.of(module + "/pom.xml", module + "/src/main")))
             .toList();
 

@@ -1,12 +1,12 @@
 package io.synap.console;
 
+import io.synap.logs.ingest.upload.UploadedLogText;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.MultilineDetector;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.RawLineBatch;
-import io.synap.logs.ingest.upload.UploadedLogText;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayInputStream;

@@ -1,35 +1,52 @@
 package io.synap.alerting;
 
+import static io.synap.extension.storage.StorageTrait.RESULTS;
+
 import io.synap.alerting.notification.AlertCounters;
+import io.synap.alerting.notification.NotificationSettings;
 import io.synap.alerting.rule.AlertService;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
-import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.ExtensionService;
-import java.util.List;
-import io.synap.logs.LogAnalysis;
 import io.synap.extension.command.LogCommand;
-import java.util.Map;
-import io.synap.alerting.notification.NotificationSettings;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.ServerMetricSource;
-import java.util.Set;
 import io.synap.extension.storage.StorageTrait;
+import io.synap.logs.LogAnalysis;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
-import static io.synap.extension.storage.StorageTrait.RESULTS;
 
 /** Alert rules on logs, requests and the server's metrics, and their notifications. Stateless. */
 public final class AlertingExtension implements Extension {
-@Override
-public List<LogCommand> commands() { return Stream.of(AlertService.COMMANDS).flatMap(List::stream).toList(); }
+    @Override
+    public List<LogCommand> commands() {
+        return Stream.of(AlertService.COMMANDS).flatMap(List::stream).toList();
+    }
 
-@Override
-public Map<String, Set<StorageTrait>> reservedNames() { return Map.of("alerts", Set.of(RESULTS), "alert-history", Set.of(RESULTS)); }
+    @Override
+    public Map<String, Set<StorageTrait>> reservedNames() {
+        return Map.of("alerts", Set.of(RESULTS), "alert-history", Set.of(RESULTS));
+    }
 
-@Override
-public List<ExtensionMetrics> newMetrics() { return List.of(new AlertCounters()); }
+    @Override
+    public List<ExtensionMetrics> newMetrics() {
+        return List.of(new AlertCounters());
+    }
 
-@Override
-public ExtensionService newService(ExtensionContext context) { LogAnalysis logs = context.get(LogAnalysis.class);
-AlertService alerts = new AlertService(logs.store(), context.get(AlertCounters.class), context.get(NotificationSettings.class), logs.index(), context.get(OutboundTransport.class), context.get(ServerMetricSource.class)); logs.projects().onRemoval(alerts::forget); return alerts; }
+    @Override
+    public ExtensionService newService(ExtensionContext context) {
+        LogAnalysis logs = context.get(LogAnalysis.class);
+        AlertService alerts = new AlertService(
+                logs.store(),
+                context.get(AlertCounters.class),
+                context.get(NotificationSettings.class),
+                logs.index(),
+                context.get(OutboundTransport.class),
+                context.get(ServerMetricSource.class));
+        logs.projects().onRemoval(alerts::forget);
+        return alerts;
+    }
 }

@@ -10,9 +10,4 @@ import java.util.List;
  * @param geoFile empty for none
  */
 public record ApiMonitorSettings(
-        List<String> paths,
-        String project,
-        String geoHeader,
-        String geoFile,
-        RollupSettings windows) {
-}
+        List<String> paths, String project, String geoHeader, String geoFile, RollupSettings windows) {}

@@ -1,40 +1,56 @@
 package io.synap.monitoring;
 
+import static io.synap.extension.storage.StorageTrait.RESULTS_ON_DEMAND;
+
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
-import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.ExtensionService;
-import java.util.List;
 import io.synap.extension.command.LogCommand;
-import java.util.Map;
-import io.synap.monitoring.replay.ReplayCounters;
-import io.synap.monitoring.request.RequestCounters;
-import io.synap.monitoring.ingest.RequestIngestCommands;
-import io.synap.monitoring.window.RequestMetricCommands;
-import io.synap.monitoring.request.RequestRecordCommands;
-import io.synap.monitoring.replay.RequestReplayCommands;
-import io.synap.monitoring.window.RollupCounters;
-import java.util.Set;
+import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
-import java.util.stream.Stream;
+import io.synap.monitoring.ingest.RequestIngestCommands;
+import io.synap.monitoring.replay.ReplayCounters;
+import io.synap.monitoring.replay.RequestReplayCommands;
+import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.request.RequestRecordCommands;
 import io.synap.monitoring.trace.TraceCommands;
-import static io.synap.extension.storage.StorageTrait.RESULTS_ON_DEMAND;
+import io.synap.monitoring.window.RequestMetricCommands;
+import io.synap.monitoring.window.RollupCounters;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** API monitoring: request records, their rollups, their replay, and traces. Stateless. */
 public final class ApiMonitoringExtension implements Extension {
-@Override
-public List<LogCommand> commands() { return Stream.of(RequestIngestCommands.COMMANDS, RequestRecordCommands.COMMANDS, RequestMetricCommands.COMMANDS, RequestReplayCommands.COMMANDS, TraceCommands.COMMANDS).flatMap(List::stream).toList(); }
+    @Override
+    public List<LogCommand> commands() {
+        return Stream.of(
+                        RequestIngestCommands.COMMANDS,
+                        RequestRecordCommands.COMMANDS,
+                        RequestMetricCommands.COMMANDS,
+                        RequestReplayCommands.COMMANDS,
+                        TraceCommands.COMMANDS)
+                .flatMap(List::stream)
+                .toList();
+    }
 
-@Override
-public Map<String, Set<StorageTrait>> reservedNames() { return Map.of(
-"open-windows", Set.of(RESULTS_ON_DEMAND),
-"minute-windows", Set.of(RESULTS_ON_DEMAND),
-"hour-windows", Set.of(RESULTS_ON_DEMAND),
-"day-windows", Set.of(RESULTS_ON_DEMAND)); }
+    @Override
+    public Map<String, Set<StorageTrait>> reservedNames() {
+        return Map.of(
+                "open-windows", Set.of(RESULTS_ON_DEMAND),
+                "minute-windows", Set.of(RESULTS_ON_DEMAND),
+                "hour-windows", Set.of(RESULTS_ON_DEMAND),
+                "day-windows", Set.of(RESULTS_ON_DEMAND));
+    }
 
-@Override
-public List<ExtensionMetrics> newMetrics() { return List.of(new RequestCounters(), new RollupCounters(), new ReplayCounters()); }
+    @Override
+    public List<ExtensionMetrics> newMetrics() {
+        return List.of(new RequestCounters(), new RollupCounters(), new ReplayCounters());
+    }
 
-@Override
-public ExtensionService newService(ExtensionContext context) { return new ApiMonitoringService(context); }
+    @Override
+    public ExtensionService newService(ExtensionContext context) {
+        return new ApiMonitoringService(context);
+    }
 }

@@ -1,84 +1,99 @@
 package io.synap.monitoring;
 
-import io.synap.extension.ExtensionContext;
-import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.ExtensionService;
-import io.synap.monitoring.geo.GeoLocator;
-import java.util.HashMap;
-import io.synap.jobs.JobService;
-import java.util.List;
-import io.synap.logs.LogAnalysis;
-import io.synap.extension.command.LogCommand;
-import io.synap.logs.store.LogProjectStore;
-import java.util.Map;
 import io.synap.client.room.NewEvent;
+import io.synap.extension.ExtensionContext;
+import io.synap.extension.ExtensionService;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.jobs.JobService;
+import io.synap.jobs.RequestRollupJob;
+import io.synap.logs.LogAnalysis;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.geo.GeoLocator;
+import io.synap.monitoring.ingest.RequestIngestCommands;
 import io.synap.monitoring.replay.ReplayCounters;
 import io.synap.monitoring.replay.ReplaySettings;
+import io.synap.monitoring.replay.RequestReplayCommands;
+import io.synap.monitoring.replay.RequestSnapshotStore;
 import io.synap.monitoring.request.RequestBatchEncoder;
 import io.synap.monitoring.request.RequestCounters;
-import io.synap.monitoring.ingest.RequestIngestCommands;
-import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.monitoring.request.RequestRecordCommands;
 import io.synap.monitoring.request.RequestRecordStore;
-import io.synap.monitoring.replay.RequestReplayCommands;
-import io.synap.jobs.RequestRollupJob;
-import io.synap.monitoring.window.RequestRollupWorker;
-import io.synap.monitoring.replay.RequestSnapshotStore;
-import io.synap.monitoring.window.RollupCounters;
-import java.util.function.Supplier;
 import io.synap.monitoring.trace.TraceCommands;
+import io.synap.monitoring.window.RequestMetricCommands;
+import io.synap.monitoring.window.RequestRollupWorker;
+import io.synap.monitoring.window.RollupCounters;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 
 /** API monitoring in a server: its handlers, and on a primary the rollup worker. Thread-safe. */
 public final class ApiMonitoringService implements ExtensionService, RequestRollupJob {
-private final LogProjectStore store;
-private final ApiMonitorSettings settings;
-private final RequestRollupWorker windows;
-private final GeoLocator geoLocator;
-private final RequestSnapshotStore snapshots;
-private final Map<LogCommand, ExtensionHandler> handlers = new HashMap<>();
+    private final LogProjectStore store;
+    private final ApiMonitorSettings settings;
+    private final RequestRollupWorker windows;
+    private final GeoLocator geoLocator;
+    private final RequestSnapshotStore snapshots;
+    private final Map<LogCommand, ExtensionHandler> handlers = new HashMap<>();
 
-ApiMonitoringService(ExtensionContext context) {
-LogAnalysis logs = context.get(LogAnalysis.class);
-ReplaySettings replay = context.get(ReplaySettings.class);
-ReplayCounters replays = context.get(ReplayCounters.class);
-RequestCounters requests = context.get(RequestCounters.class);
-OutboundTransport transport = context.get(OutboundTransport.class);
-store = logs.store();
-settings = context.get(ApiMonitorSettings.class);
-windows = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
-geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
-snapshots = new RequestSnapshotStore(store, replay, replays);
-handlers.putAll(new RequestIngestCommands(store, requests, logs.shippers(), geoLocator, snapshots).handlers());
-handlers.putAll(new RequestRecordCommands(store).handlers());
-handlers.putAll(new RequestMetricCommands(store).handlers());
-handlers.putAll(new RequestReplayCommands(store, replay, replays, snapshots, transport).handlers());
-// Jobs are created after this service.
-Supplier<JobService> jobs = () -> context.get(JobService.class);
-handlers.putAll(new TraceCommands(store, logs.index(), snapshots, jobs).handlers());
-}
+    ApiMonitoringService(ExtensionContext context) {
+        LogAnalysis logs = context.get(LogAnalysis.class);
+        ReplaySettings replay = context.get(ReplaySettings.class);
+        ReplayCounters replays = context.get(ReplayCounters.class);
+        RequestCounters requests = context.get(RequestCounters.class);
+        OutboundTransport transport = context.get(OutboundTransport.class);
+        store = logs.store();
+        settings = context.get(ApiMonitorSettings.class);
+        windows = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
+        geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
+        snapshots = new RequestSnapshotStore(store, replay, replays);
+        handlers.putAll(new RequestIngestCommands(store, requests, logs.shippers(), geoLocator, snapshots).handlers());
+        handlers.putAll(new RequestRecordCommands(store).handlers());
+        handlers.putAll(new RequestMetricCommands(store).handlers());
+        handlers.putAll(new RequestReplayCommands(store, replay, replays, snapshots, transport).handlers());
+        // Jobs are created after this service.
+        Supplier<JobService> jobs = () -> context.get(JobService.class);
+        handlers.putAll(new TraceCommands(store, logs.index(), snapshots, jobs).handlers());
+    }
 
-@Override
-public Map<LogCommand, ExtensionHandler> handlers() { return handlers; }
+    @Override
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return handlers;
+    }
 
-public RequestRollupWorker windows() { return windows; }
+    public RequestRollupWorker windows() {
+        return windows;
+    }
 
-public RequestSnapshotStore snapshots() { return snapshots; }
+    public RequestSnapshotStore snapshots() {
+        return snapshots;
+    }
 
-/** Appends records of the server's own requests to {@code monitor.project}. */
-public void appendAccessRecords(List<RequestBatchEncoder> batches) {
-geoLocator.refresh();
-List<NewEvent<byte[]>> events = batches.stream().map(each -> settings.geoFile().isEmpty() ? each : each.located(geoLocator::locate)).map(RequestBatchEncoder::toEvent).toList();
-store.ensureProject(settings.project(), true);
-new RequestRecordStore(store, settings.project()).appendBatches(events, false);
-}
+    /** Appends records of the server's own requests to {@code monitor.project}. */
+    public void appendAccessRecords(List<RequestBatchEncoder> batches) {
+        geoLocator.refresh();
+        List<NewEvent<byte[]>> events = batches.stream()
+                .map(each -> settings.geoFile().isEmpty() ? each : each.located(geoLocator::locate))
+                .map(RequestBatchEncoder::toEvent)
+                .toList();
+        store.ensureProject(settings.project(), true);
+        new RequestRecordStore(store, settings.project()).appendBatches(events, false);
+    }
 
-@Override
-public Object rollUp() { return windows.process(); }
+    @Override
+    public Object rollUp() {
+        return windows.process();
+    }
 
-@Override
-public void start() { windows.start(); }
+    @Override
+    public void start() {
+        windows.start();
+    }
 
-@Override
-public void stop() { windows.stop(); }
+    @Override
+    public void stop() {
+        windows.stop();
+    }
 }

@@ -1,14 +1,14 @@
 package io.synap.extension;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.extension.metrics.ExtensionMetrics;
-import java.util.List;
 import io.synap.extension.command.LogCommand;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.ReservedNames;
-import java.util.Set;
 import io.synap.extension.storage.StorageTrait;
+import io.synap.protocol.error.ErrorCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A feature that keeps its data in the server's rooms and queues, as a client. Stateless.

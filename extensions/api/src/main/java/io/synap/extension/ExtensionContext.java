@@ -1,7 +1,7 @@
 package io.synap.extension;
 
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * The dependencies of extensions, by type: the client, the clock, the network, settings, counters, and the services of other

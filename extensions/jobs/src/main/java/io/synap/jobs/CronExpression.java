@@ -1,6 +1,5 @@
 package io.synap.jobs;
 
-import io.synap.extension.text.TextTruncation;
 import com.cronutils.model.definition.CronDefinitionBuilder;
 import com.cronutils.model.field.CronField;
 import com.cronutils.model.field.CronFieldName;
@@ -12,6 +11,7 @@ import com.cronutils.model.field.expression.FieldExpression;
 import com.cronutils.model.field.expression.On;
 import com.cronutils.parser.CronParser;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.TextTruncation;
 import java.time.DateTimeException;
 import java.time.DayOfWeek;
 import java.time.Duration;

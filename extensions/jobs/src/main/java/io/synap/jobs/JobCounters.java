@@ -35,14 +35,18 @@ public final class JobCounters implements ExtensionMetrics {
         waiting.remove(type);
     }
 
-@Override
-public void declare(Timers timers) { durations = timers.create(
+    @Override
+    public void declare(Timers timers) {
+        durations = timers.create(
                 "job_processing_duration_seconds",
-                "Duration of the last attempt of each job.", "type", processed.keySet()); }
+                "Duration of the last attempt of each job.",
+                "type",
+                processed.keySet());
+    }
 
-@Override
-public void collect(MetricCollector to) {
-to.counter("jobs_processed_total", "Jobs that have ended, by type and status.", points -> {
+    @Override
+    public void collect(MetricCollector to) {
+        to.counter("jobs_processed_total", "Jobs that have ended, by type and status.", points -> {
             points.add(0, "type", FIRST_TYPE, "status", "completed");
             processed.forEach((type, byStatus) ->
                     byStatus.forEach((status, count) -> points.add(count, "type", type, "status", status)));
@@ -51,5 +55,5 @@ to.counter("jobs_processed_total", "Jobs that have ended, by type and status.", 
             points.add(0, "type", FIRST_TYPE);
             waiting.forEach((type, count) -> points.add(count, "type", type));
         });
-}
+    }
 }

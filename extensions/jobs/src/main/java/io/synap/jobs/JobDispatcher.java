@@ -1,6 +1,5 @@
 package io.synap.jobs;
 
-import io.synap.logs.store.LogProjectStore;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.Delivery;
@@ -8,6 +7,7 @@ import io.synap.client.queue.Nack;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.Queues;
 import io.synap.client.queue.ReceiveOptions;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;

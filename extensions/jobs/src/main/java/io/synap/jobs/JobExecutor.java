@@ -1,13 +1,13 @@
 package io.synap.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.http.WebhookClient;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.Sha256;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.StoredMessage;
+import io.synap.extension.http.WebhookClient;
+import io.synap.extension.text.Sha256;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;

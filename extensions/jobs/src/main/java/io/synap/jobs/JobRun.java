@@ -1,10 +1,10 @@
 package io.synap.jobs;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.queue.StoredMessage;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.queue.StoredMessage;
+import io.synap.extension.text.TextTruncation;
 import java.util.List;
 
 /**

@@ -1,9 +1,5 @@
 package io.synap.jobs;
 
-import io.synap.extension.text.TextTruncation;
-import io.synap.extension.command.CompletionNotifier;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.BlockingQueues;
@@ -12,6 +8,10 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.StoredMessage;
 import io.synap.client.wire.Value;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -43,7 +43,7 @@ final class JobRunHistory {
     private static final Duration BACKOFF_MAX = Duration.ofHours(1);
     private static final Duration DEAD_RETENTION = Duration.ofDays(30);
 
-private final JobCounters counters;
+    private final JobCounters counters;
     private final LogProjectStore store;
     private final JobSettings settings;
     private final CompletionNotifier reports;
@@ -51,9 +51,14 @@ private final JobCounters counters;
     private final BlockingQueues<byte[]> queues;
 
     /** @param touched gets a type that may be new, or that has a further job */
-    JobRunHistory(LogProjectStore store, JobSettings settings, JobCounters counters, CompletionNotifier reports, Consumer<String> touched) {
-this.settings = settings;
-this.counters = counters;
+    JobRunHistory(
+            LogProjectStore store,
+            JobSettings settings,
+            JobCounters counters,
+            CompletionNotifier reports,
+            Consumer<String> touched) {
+        this.settings = settings;
+        this.counters = counters;
         this.touched = touched;
         this.store = store;
         this.reports = reports;
@@ -264,11 +269,10 @@ this.counters = counters;
         if (type.runsInServer() && run.is(JobRun.DEAD)) {
             LOG.warn("the job {} of the type {} has failed: {}", run.id(), type.id(), state.error());
         }
-        counters
-                .ended(
-                        run.type(),
-                        state.status(),
-                        state.startedMs() == 0 ? -1 : Math.max(0, state.endedMs() - state.startedMs()));
+        counters.ended(
+                run.type(),
+                state.status(),
+                state.startedMs() == 0 ? -1 : Math.max(0, state.endedMs() - state.startedMs()));
         Map<String, Object> data = new LinkedHashMap<>(Map.of(
                 "id",
                 run.id(),

@@ -1,6 +1,5 @@
 package io.synap.jobs;
 
-import io.synap.logs.store.LogProjectStore;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.DeadLetterFilter;
@@ -8,6 +7,7 @@ import io.synap.client.queue.DeadLetterPage;
 import io.synap.client.queue.MessagePage;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.StoredMessage;
+import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -27,14 +27,14 @@ final class JobRunTracker {
     private static final int PAGES_MAX = 200;
     private static final QueueStats.Counts NONE = new QueueStats.Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-private final JobCounters counters;
+    private final JobCounters counters;
     private final LogProjectStore store;
     private final JobRunHistory runs;
     private final QueuePollBackoff pollBackoff;
     private final BlockingQueues<byte[]> queues;
 
     JobRunTracker(LogProjectStore store, JobCounters counters, JobRunHistory runs, QueuePollBackoff pollBackoff) {
-this.counters = counters;
+        this.counters = counters;
         this.pollBackoff = pollBackoff;
         this.store = store;
         this.runs = runs;

@@ -6,14 +6,14 @@ import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -185,8 +185,7 @@ final class JobScheduleCommands {
         });
     }
 
-    private JobSchedule save(
-            JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
+    private JobSchedule save(JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
         JobType type = JobTypeRegistry.find(contents, before.type());
         if (!paused || request.has("payload")) {
             // Its ticks publish for the caller.

@@ -1,10 +1,10 @@
 package io.synap.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -25,7 +25,7 @@ final class JobScheduler {
     /** A server that runs only for a moment stores nothing for the default schedules. */
     private static final Duration DEFAULTS_DELAY = Duration.ofMinutes(5);
 
-private final JobSettings settings;
+    private final JobSettings settings;
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
@@ -35,7 +35,7 @@ private final JobSettings settings;
     private volatile List<JobSchedule> defaults = List.of();
 
     JobScheduler(LogProjectStore store, JobSettings settings, JobStore jobStore, JobRunHistory runs) {
-this.settings = settings;
+        this.settings = settings;
         this.store = store;
         this.jobStore = jobStore;
         this.runs = runs;
@@ -46,9 +46,7 @@ this.settings = settings;
             long now = store.clock().millis();
             defaults = Stream.of(BuiltInJobType.values())
                     .map(each -> JobSchedule.of(each.name(), each.name(), each.cron(), now)
-                            .after(
-                                    now + DEFAULTS_DELAY.toMillis(),
-                                    settings.defaultsPaused()))
+                            .after(now + DEFAULTS_DELAY.toMillis(), settings.defaultsPaused()))
                     .toList();
         }
         return defaults;

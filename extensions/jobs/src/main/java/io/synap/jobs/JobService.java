@@ -2,13 +2,13 @@ package io.synap.jobs;
 
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.http.WebhookClient;
-import io.synap.extension.http.AllowedHosts;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
@@ -27,7 +27,6 @@ import java.util.stream.Stream;
  */
 public final class JobService implements ExtensionService {
 
-
     public static final List<LogCommand> COMMANDS = Stream.of(
                     JobTypeCommands.COMMANDS, JobRunCommands.COMMANDS, JobScheduleCommands.COMMANDS)
             .flatMap(List::stream)
@@ -41,10 +40,9 @@ public final class JobService implements ExtensionService {
      *
      * @param removeProject removes a project with all it has, if it passes the test
      */
-    public record Parts(
-            RequestRollupJob rollups, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
+    public record Parts(RequestRollupJob rollups, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
 
-private final JobCounters counters;
+    private final JobCounters counters;
     private final JobStore jobStore;
     private final QueuePollBackoff pollBackoff =
             new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
@@ -56,8 +54,13 @@ private final JobCounters counters;
 
     /** Starts nothing. */
     public JobService(
-            LogProjectStore store, JobSettings settings, JobCounters counters, OutboundTransport outboundTransport, CompletionNotifier reports, Parts parts) {
-this.counters = counters;
+            LogProjectStore store,
+            JobSettings settings,
+            JobCounters counters,
+            OutboundTransport outboundTransport,
+            CompletionNotifier reports,
+            Parts parts) {
+        this.counters = counters;
         jobStore = new JobStore(store.client());
         JobRunHistory runs = new JobRunHistory(store, settings, counters, reports, this::touched);
         runTracker = new JobRunTracker(store, counters, runs, pollBackoff);

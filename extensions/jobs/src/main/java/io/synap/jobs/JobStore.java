@@ -1,12 +1,9 @@
 package io.synap.jobs;
 
-import io.synap.extension.storage.ServerJobQueues;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.QueueStats;
@@ -20,6 +17,9 @@ import io.synap.client.transport.Caller;
 import io.synap.client.transport.Durability;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.extension.storage.ServerJobQueues;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;

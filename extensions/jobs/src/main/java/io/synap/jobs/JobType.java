@@ -1,8 +1,8 @@
 package io.synap.jobs;
 
-import io.synap.extension.storage.ServerJobQueues;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.storage.ServerJobQueues;
 
 /**
  * A type of job with the settings of its queue. Immutable.

@@ -1,18 +1,18 @@
 package io.synap.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
+import io.synap.client.queue.QueueStats;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.queue.QueueStats;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.net.URI;
@@ -76,14 +76,19 @@ final class JobTypeCommands {
 
     static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE);
 
-private final JobCounters counters;
+    private final JobCounters counters;
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
     private final WebhookClient webhooks;
 
-    JobTypeCommands(LogProjectStore store, JobCounters counters, JobStore jobStore, JobRunHistory runs, WebhookClient webhooks) {
-this.counters = counters;
+    JobTypeCommands(
+            LogProjectStore store,
+            JobCounters counters,
+            JobStore jobStore,
+            JobRunHistory runs,
+            WebhookClient webhooks) {
+        this.counters = counters;
         this.store = store;
         this.jobStore = jobStore;
         this.runs = runs;

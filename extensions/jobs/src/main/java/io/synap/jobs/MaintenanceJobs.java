@@ -1,16 +1,16 @@
 package io.synap.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
-import io.synap.client.room.RoomInfo;
-import io.synap.client.transport.Caller;
-import io.synap.client.wire.Arguments;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

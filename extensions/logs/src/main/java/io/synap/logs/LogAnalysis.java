@@ -1,49 +1,49 @@
 package io.synap.logs;
 
+import io.synap.client.SynapClient;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
-import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.storage.StorageBudget;
+import io.synap.logs.admin.benchmark.BuiltInBenchmarkCommands;
+import io.synap.logs.admin.project.ProjectCommands;
 import io.synap.logs.analysis.anomaly.AnomalyCommands;
 import io.synap.logs.analysis.anomaly.FullScanRunner;
-import io.synap.logs.assistant.AssistantCommands;
-import io.synap.logs.admin.benchmark.BuiltInBenchmarkCommands;
 import io.synap.logs.analysis.classify.ClassificationCommands;
-import io.synap.extension.command.CompletionNotifier;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ExtensionHandler;
-import io.synap.logs.assistant.context.PromptContextCommands;
 import io.synap.logs.analysis.correlation.CorrelationCommands;
 import io.synap.logs.analysis.duration.BottleneckCommands;
-import io.synap.logs.export.ExportCommands;
-import io.synap.logs.export.ReportExporter;
-import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.analysis.knowledge.KnowledgeCommands;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
-import io.synap.logs.query.loki.LokiApi;
-import io.synap.logs.query.semantic.SemanticPatternSearch;
-import io.synap.logs.query.semantic.SemanticSearchCommands;
-import io.synap.extension.http.OutboundTransport;
 import io.synap.logs.analysis.patterncommand.PatternCommands;
-import io.synap.logs.admin.project.ProjectCommands;
-import io.synap.logs.query.records.LogRecordCommands;
 import io.synap.logs.analysis.report.AnalysisCommands;
-import io.synap.logs.query.search.SavedSearches;
-import io.synap.logs.query.search.SearchCommands;
+import io.synap.logs.assistant.AssistantCommands;
+import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.logs.assistant.context.PromptContextCommands;
+import io.synap.logs.assistant.ticket.LogTicketCommands;
+import io.synap.logs.export.ExportCommands;
+import io.synap.logs.export.ReportExporter;
 import io.synap.logs.export.share.ShareLinkCommands;
 import io.synap.logs.export.share.SharePasswordHasher;
 import io.synap.logs.ingest.shipper.LogLineIngestCommands;
 import io.synap.logs.ingest.source.LogSourceCommands;
 import io.synap.logs.ingest.source.LogSourceNetwork;
 import io.synap.logs.ingest.source.LogSourceSupervisor;
+import io.synap.logs.ingest.upload.FileUploadCommands;
+import io.synap.logs.mining.worker.LogMiningWorker;
+import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.query.loki.LokiApi;
+import io.synap.logs.query.records.LogRecordCommands;
+import io.synap.logs.query.search.SavedSearches;
+import io.synap.logs.query.search.SearchCommands;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.logs.query.semantic.SemanticSearchCommands;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.extension.storage.StorageBudget;
-import io.synap.logs.assistant.ticket.LogTicketCommands;
-import io.synap.logs.ingest.upload.FileUploadCommands;
-import io.synap.logs.mining.worker.LogMiningWorker;
-import io.synap.client.SynapClient;
 import java.time.Clock;
 import java.util.HashMap;
 import java.util.Map;
@@ -56,8 +56,8 @@ public final class LogAnalysis implements ExtensionService {
     private final LogSourceSupervisor sources;
     private final AnalysisCommands analyses;
     private final AiGateway ai;
-private final ProjectCommands projects;
-private final LogLineIngestCommands shippers;
+    private final ProjectCommands projects;
+    private final LogLineIngestCommands shippers;
     private final SemanticPatternSearch meaning;
     private final KnowledgeSuggester knowledge;
     private final BuiltInBenchmarkCommands benchmarks;
@@ -66,8 +66,14 @@ private final LogLineIngestCommands shippers;
 
     /** Starts nothing. */
     LogAnalysis(ExtensionContext context) {
-SynapClient client = context.get(SynapClient.class);
-store = new LogProjectStore(client, new MetadataStore(client), context.get(LogAnalysisSettings.class), context.get(StorageBudget.class), context.get(LogAnalysisCounters.class), context.get(Clock.class));
+        SynapClient client = context.get(SynapClient.class);
+        store = new LogProjectStore(
+                client,
+                new MetadataStore(client),
+                context.get(LogAnalysisSettings.class),
+                context.get(StorageBudget.class),
+                context.get(LogAnalysisCounters.class),
+                context.get(Clock.class));
         index = new LogIndex(store);
         sources = new LogSourceSupervisor(store, context.get(LogSourceNetwork.class));
         meaning = new SemanticPatternSearch(store);
@@ -109,26 +115,26 @@ store = new LogProjectStore(client, new MetadataStore(client), context.get(LogAn
         handlers.putAll(benchmarks.handlers());
     }
 
-
     @Override
-    public Map<LogCommand, ExtensionHandler> handlers() { return handlers; }
+    public Map<LogCommand, ExtensionHandler> handlers() {
+        return handlers;
+    }
 
-    public ProjectCommands projects() { return projects; }
+    public ProjectCommands projects() {
+        return projects;
+    }
 
-    public LogLineIngestCommands shippers() { return shippers; }
+    public LogLineIngestCommands shippers() {
+        return shippers;
+    }
 
     public AnalysisCommands analyses() {
         return analyses;
     }
 
-
-
-
     public AiGateway ai() {
         return ai;
     }
-
-
 
     public LogProjectStore store() {
         return store;
@@ -167,10 +173,12 @@ store = new LogProjectStore(client, new MetadataStore(client), context.get(LogAn
     }
 
     @Override
-    public void standBy() { index.start(); }
+    public void standBy() {
+        index.start();
+    }
 
-@Override
-public void close() {
+    @Override
+    public void close() {
         knowledge.close();
         meaning.close();
         index.close();

@@ -1,17 +1,18 @@
 package io.synap.logs;
 
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.Map;
-import java.nio.file.Path;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.synap.extension.redaction.RedactionSettings;
+import io.synap.extension.redaction.TextRedactor;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import io.synap.extension.redaction.TextRedactor;
-import java.util.TreeMap;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Redaction on real logs. */
 class RedactionAccuracyTest {

@@ -1,27 +1,27 @@
 package io.synap.server.cli;
 
-import io.synap.extension.ExtensionContext;
-import io.synap.server.core.metrics.ExtensionMetricSource;
-import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.server.core.extension.ExtensionRegistry;
-import java.util.List;
-import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.MetadataStore;
-import io.synap.extension.storage.StorageBudget;
-import io.synap.logs.mining.worker.LogMiningWorker;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.SynapClient;
+import io.synap.extension.ExtensionContext;
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.storage.StorageBudget;
+import io.synap.logs.mining.worker.LogMiningWorker;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.MetadataStore;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.ExpositionFormat;
+import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 
@@ -64,13 +64,14 @@ final class LogWorkerCommand {
         // A wrong login ends the command. Later failures are repeated.
         var _ = MetadataStore.projectIds(client);
         List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
-LogAnalysisCounters counters = new ExtensionContext(metrics).get(LogAnalysisCounters.class);
+        LogAnalysisCounters counters = new ExtensionContext(metrics).get(LogAnalysisCounters.class);
         OutputObjectBuilder ready =
                 new OutputObjectBuilder().number("threads", threads).number("memory_bytes", memory);
         String text = "ready server=" + String.join(",", run.servers()) + " threads=" + threads + " memory="
                 + (memory >> 20) + "MB";
         if (run.has(METRICS)) {
-            String address = serve(ServerAddress.parse(run.get(METRICS), METRICS_PORT), new ExtensionMetricSource(metrics));
+            String address =
+                    serve(ServerAddress.parse(run.get(METRICS), METRICS_PORT), new ExtensionMetricSource(metrics));
             ready.text("metrics", address);
             text += " metrics=" + address;
         }

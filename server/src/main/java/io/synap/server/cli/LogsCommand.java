@@ -1,8 +1,8 @@
 package io.synap.server.cli;
 
+import io.synap.cli.command.CliErrorReporter;
 import io.synap.logs.mining.file.FilePatternMiner;
 import io.synap.logs.parse.LogLineReader;
-import io.synap.cli.command.CliErrorReporter;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

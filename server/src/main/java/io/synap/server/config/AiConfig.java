@@ -77,7 +77,6 @@ public record AiConfig(
         return List.copyOf(all);
     }
 
-
     List<SettingConflict> conflicts() {
         List<SettingConflict> all = new ArrayList<>();
         providers.forEach((name, declared) -> declared.problem()

@@ -27,6 +27,4 @@ public record JobsConfig(
         @Setting(
                 value = "false",
                 about = "Whether the default schedules are paused, unless they were changed or have run.")
-        boolean defaultsPaused) {
-
-}
+        boolean defaultsPaused) {}

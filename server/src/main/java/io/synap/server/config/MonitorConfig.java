@@ -36,6 +36,4 @@ public record MonitorConfig(
         @Setting(value = "auto", about = "MaxMind DB file with the places of IP addresses; auto uses none.")
         Optional<String> geoFile,
 
-        WindowsConfig windows) {
-
-}
+        WindowsConfig windows) {}

@@ -51,6 +51,4 @@ public record ReplayConfig(
                 value = "32mb",
                 range = "1mb..1gb",
                 about = "Bytes of snapshots that a project keeps, at most an eighth of memory.max.")
-        long retentionBytes) {
-
-}
+        long retentionBytes) {}

@@ -1,6 +1,5 @@
 package io.synap.server.config;
 
-
 /** The section {@code monitor.windows}. */
 @ConfigSection("The windows into which the records are folded; see docs/api-metrics.md.")
 public record WindowsConfig(
@@ -29,6 +28,4 @@ public record WindowsConfig(
         long hourBytes,
 
         @Setting(value = "32mb", range = "1mb..64gb", about = "Windows of a day that a project keeps.")
-        long dayBytes) {
-
-}
+        long dayBytes) {}

@@ -1,32 +1,32 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.lifecycle.extension.ExtensionCaller;
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.server.core.extension.ExtensionRegistry;
-import io.synap.server.lifecycle.extension.ExtensionSettings;
-import java.util.List;
 import io.synap.extension.storage.StorageBudget;
 import io.synap.logs.export.share.SharePasswordHasher;
 import io.synap.logs.query.tail.LiveTailService;
-import io.synap.client.ClientOptions;
-import io.synap.client.SynapClient;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.config.LogsConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.LogsMemoryBudget;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.lifecycle.extension.ExtensionCaller;
 import io.synap.server.lifecycle.extension.ExtensionHost;
+import io.synap.server.lifecycle.extension.ExtensionSettings;
 import io.synap.server.lifecycle.family.CommandServices;
 import io.synap.server.lifecycle.network.HttpAndMailSender;
 import io.synap.server.lifecycle.network.LogSourceSockets;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class ExtensionWiring implements AutoCloseable {
     private static final int SUBSCRIPTIONS_MAX = LiveTailService.TAILS_MAX + 1024;
 
-private final List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
+    private final List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
     private final LogSourceSockets network;
     private final ExtensionHost service;
 
@@ -66,19 +66,30 @@ private final List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
                 .limit(new LogsMemoryBudget.Limits(
                         config.storedBytesMax(), config.projectBytesMax(), config.projectCeilings()));
         network = new LogSourceSockets(node);
-        ExtensionContext dependencies = new ExtensionContext(List.of(node.clock(), network, new HttpAndMailSender(network, config), new AccountPasswords(), (StorageBudget) name -> node.budget().logs().freeBytes(node, name), ExtensionCaller.over((by, subject, result, error) -> services().reports().ended(by, subject, result, error))));
-metrics.forEach(dependencies::add);
-ExtensionSettings.of(all, node.budget().familiesMaxBytes(), data).forEach(dependencies::add);
-service = new ExtensionHost(node, config.enabled(), dependencies,
+        ExtensionContext dependencies = new ExtensionContext(List.of(
+                node.clock(),
+                network,
+                new HttpAndMailSender(network, config),
+                new AccountPasswords(),
+                (StorageBudget) name -> node.budget().logs().freeBytes(node, name),
+                ExtensionCaller.over(
+                        (by, subject, result, error) -> services().reports().ended(by, subject, result, error))));
+        metrics.forEach(dependencies::add);
+        ExtensionSettings.of(all, node.budget().familiesMaxBytes(), data).forEach(dependencies::add);
+        service = new ExtensionHost(
+                node,
+                config.enabled(),
+                dependencies,
                 () -> services().performance(),
                 config.uploadsMax(),
                 this::client);
     }
 
+    List<ExtensionMetrics> metrics() {
+        return metrics;
+    }
 
-    List<ExtensionMetrics> metrics() { return metrics; }
-
-public ExtensionHost service() {
+    public ExtensionHost service() {
         return service;
     }
 

@@ -177,8 +177,8 @@ final class HttpWiring implements ServerAdmin {
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
         SseMetricsRecorder metrics = new SseCounters(telemetry.sse());
         LogAnalysisSettings logs = ExtensionSettings.logs(config, 0, Optional.empty());
-        McpSettings tools =
-                new McpSettings(config.logs().enabled(), logs.links().publicUrl(), logs.redaction(), () -> McpLogTools.CATALOGUE);
+        McpSettings tools = new McpSettings(
+                config.logs().enabled(), logs.links().publicUrl(), logs.redaction(), () -> McpLogTools.CATALOGUE);
         McpLongPollRegistry waits = new McpLongPollRegistry();
         return List.of(
                 loop -> new SseRoutes(loop, events, metrics),

@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.client.transport.AnswerThread;
 import io.synap.client.transport.Transport;
 import io.synap.replication.raft.RaftGroupClient;
@@ -16,6 +15,7 @@ import io.synap.server.core.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.EventLoopLagMetrics;
+import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.performance.PerformanceMonitor;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.alerting.notification.AlertOrigin;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.TestServer;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.lifecycle.TestServer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,8 @@ class LogQlAlertConditionTest {
                 AlertRuleType.QUERY, "", "unknown", Map.of(), List.of(), 0, threshold, "", query, "gt", 0, "", 0);
         AlertOrigin origin = new AlertOrigin(project, "r", "r", "info", new TreeMap<>(), List.of(), 0, 0);
         return TestServer.logs(server.server())
-                .runtime().get(AlertService.class)
+                .runtime()
+                .get(AlertService.class)
                 .condition(new AlertRule(origin, trigger, 0, true, 0, 0, 0, 0))
                 .evaluate(new AlertCondition.EvaluationContext(
                         start + now * 1000L, start + last * 1000L, start + awake * 1000L, firing, 10))

@@ -1,16 +1,16 @@
 package io.synap.server.extension;
 
-import io.synap.server.extension.logs.FakeAiProvider;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.ClientOptions;
-import io.synap.client.SynapClient;
 import io.synap.server.TempDirectories;
 import io.synap.server.TestPorts;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.extension.logs.FakeAiProvider;
 import io.synap.server.lifecycle.RestartingServer;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
@@ -260,6 +260,8 @@ public final class LogServerFixture implements AutoCloseable {
         restarting.close();
     }
 
-/** A service of an extension, its settings or its counters. */
-public <T> T component(Class<T> type) { return TestServer.logs(server()).runtime().get(type); }
+    /** A service of an extension, its settings or its counters. */
+    public <T> T component(Class<T> type) {
+        return TestServer.logs(server()).runtime().get(type);
+    }
 }

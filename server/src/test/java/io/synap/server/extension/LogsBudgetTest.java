@@ -3,13 +3,13 @@ package io.synap.server.extension;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.extension.jobs.JobQueueFixture;
-import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.client.queue.PurgeScope;
+import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.lifecycle.TestServer;
 import io.synap.server.extension.LogServerFixture.Answer;
+import io.synap.server.extension.jobs.JobQueueFixture;
+import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

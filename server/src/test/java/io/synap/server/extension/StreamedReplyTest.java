@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.extension.command.LogCommand;
+import io.synap.client.tls.TlsFiles;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.client.tls.TlsFiles;
+import io.synap.extension.command.LogCommand;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;

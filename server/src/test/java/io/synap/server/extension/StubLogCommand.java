@@ -1,10 +1,10 @@
 package io.synap.server.extension;
 
-import io.synap.server.lifecycle.extension.ExtensionRuntime;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.LogCommand;
 import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.lifecycle.TestServer;
+import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import java.lang.reflect.Field;
 import java.util.Map;
 import java.util.Set;

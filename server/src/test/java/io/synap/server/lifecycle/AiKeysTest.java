@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.lifecycle.extension.ExtensionSettings;
 import static io.synap.server.extension.logs.FakeAiProvider.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,6 +18,7 @@ import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.extension.logs.FakeAiProvider;
+import io.synap.server.lifecycle.extension.ExtensionSettings;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.URI;
@@ -59,7 +59,8 @@ class AiKeysTest {
                 .extracting(each -> each.name() + "=" + each.key())
                 .containsExactly("openai=a", "anthropic=b", "gemini=c", "openrouter=d");
         assertThat(found.defaults()).isEmpty();
-        assertThat(ExtensionSettings.ai(load().logs().ai(), Map.of()).providers()).isEmpty();
+        assertThat(ExtensionSettings.ai(load().logs().ai(), Map.of()).providers())
+                .isEmpty();
         SynapConfig declared =
                 load("logs.ai.providers={own: {type: gemini}, local: {type: compatible, url: 'http://localhost:1'}}");
         assertThat(ExtensionSettings.ai(declared.logs().ai(), keys).providers())

@@ -3,11 +3,11 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.store.LogRecord;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.SynapClient;
 import io.synap.client.room.From;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.URI;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.SynapClient;
 import io.synap.client.queue.MessagePage;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -48,7 +48,12 @@ final class ArchitectureTest {
                 "engine",
                 "replication",
                 "client",
-                "cli", "extension", "logs", "jobs", "monitoring", "alerting",
+                "cli",
+                "extension",
+                "logs",
+                "jobs",
+                "monitoring",
+                "alerting",
                 "server",
                 "middleware",
                 "examples",
@@ -86,27 +91,43 @@ final class ArchitectureTest {
         moduleSeesOnly("examples", "client");
     }
 
-@Test
-void extensionsSeeOnlyTheirApiTheClientAndEarlierExtensions() {
-moduleSeesOnly("extension", "client", "protocol");
-moduleSeesOnly("analysis");
-moduleSeesOnly("logs", "extension", "client", "protocol", "analysis");
-moduleSeesOnly("jobs", "extension", "client", "protocol", "logs");
-moduleSeesOnly("monitoring", "extension", "client", "protocol", "logs", "jobs");
-moduleSeesOnly("alerting", "extension", "client", "protocol", "logs", "monitoring");
-}
+    @Test
+    void extensionsSeeOnlyTheirApiTheClientAndEarlierExtensions() {
+        moduleSeesOnly("extension", "client", "protocol");
+        moduleSeesOnly("analysis");
+        moduleSeesOnly("logs", "extension", "client", "protocol", "analysis");
+        moduleSeesOnly("jobs", "extension", "client", "protocol", "logs");
+        moduleSeesOnly("monitoring", "extension", "client", "protocol", "logs", "jobs");
+        moduleSeesOnly("alerting", "extension", "client", "protocol", "logs", "monitoring");
+    }
 
-@Test
-void onlyTheLifecycleAndTheProgramImportAnExtension() {
-noClasses().that().resideInAPackage(packageOf("server")).and().resideOutsideOfPackages(packageOf("server.lifecycle"), packageOf("server.cli")).should().dependOnClassesThat().resideInAnyPackage(packageOf("logs"), packageOf("analysis"), packageOf("jobs"), packageOf("monitoring"), packageOf("alerting")).check(CLASSES);
-}
+    @Test
+    void onlyTheLifecycleAndTheProgramImportAnExtension() {
+        noClasses()
+                .that()
+                .resideInAPackage(packageOf("server"))
+                .and()
+                .resideOutsideOfPackages(packageOf("server.lifecycle"), packageOf("server.cli"))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        packageOf("logs"),
+                        packageOf("analysis"),
+                        packageOf("jobs"),
+                        packageOf("monitoring"),
+                        packageOf("alerting"))
+                .check(CLASSES);
+    }
 
-@Test
-void aLayerOfLogAnalysisSeesOnlyEarlierLayers() {
-List<String> allowed = new ArrayList<>(List.of("extension", "client", "protocol", "analysis"));
-for (String layer : List.of("parse", "store", "mining", "ingest", "query", "analysis", "assistant", "export", "admin")) {
-moduleSeesOnly("logs." + layer, allowed.toArray(String[]::new));
-allowed.add("logs." + layer); } }
+    @Test
+    void aLayerOfLogAnalysisSeesOnlyEarlierLayers() {
+        List<String> allowed = new ArrayList<>(List.of("extension", "client", "protocol", "analysis"));
+        for (String layer :
+                List.of("parse", "store", "mining", "ingest", "query", "analysis", "assistant", "export", "admin")) {
+            moduleSeesOnly("logs." + layer, allowed.toArray(String[]::new));
+            allowed.add("logs." + layer);
+        }
+    }
 
     @Test
     void benchIsUsedByNobodyAndSeesOnlyProtocolAndTheClient() {

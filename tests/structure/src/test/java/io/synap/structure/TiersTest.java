@@ -98,10 +98,10 @@ final class TiersTest {
     /** An optional module runs if the nightly script activates its profile. */
     private static boolean isRun(String module, boolean isNightly) throws IOException {
         String pom = read("pom.xml");
-Matcher profile = Pattern.compile("<id>(\\w+)</id>\\s*<modules>\\s*<module>" + module + "<").matcher(pom);
+        Matcher profile = Pattern.compile("<id>(\\w+)</id>\\s*<modules>\\s*<module>" + module + "<")
+                .matcher(pom);
         return pom.substring(0, pom.indexOf("</modules>")).contains("<module>" + module + "</module>")
-                || (isNightly
-                        && profile.find() && read(".ci/nightly").contains("-P" + profile.group(1)));
+                || (isNightly && profile.find() && read(".ci/nightly").contains("-P" + profile.group(1)));
     }
 
     private static String read(String place) throws IOException {

@@ -17,10 +17,6 @@ public final class AlertArgumentParser {
 
     private AlertArgumentParser() {}
 
-
-
-
-
     /** An object with the names and the values of labels. */
     public static SortedMap<String, String> labels(
             ExtensionRequest request, String name, Map<String, String> otherwise) {
@@ -34,7 +30,8 @@ public final class AlertArgumentParser {
             throw ExtensionRequest.invalid(name + " must be an object with at most " + LABELS_MAX + " strings");
         }
         SortedMap<String, String> labels = new TreeMap<>();
-        given.forEachEntry((label, value) -> labels.put(label(name, label), ExtensionRequest.checkLine(name, value.asText())));
+        given.forEachEntry(
+                (label, value) -> labels.put(label(name, label), ExtensionRequest.checkLine(name, value.asText())));
         return labels;
     }
 

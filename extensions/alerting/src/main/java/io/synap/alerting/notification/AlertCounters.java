@@ -20,9 +20,9 @@ public final class AlertCounters implements ExtensionMetrics {
 
     public final AtomicLong deadLetters = new AtomicLong();
 
-@Override
-public void collect(MetricCollector to) {
-to.counter("logs_alert_evaluations_total", "Evaluations of alert rules, by result.", points -> {
+    @Override
+    public void collect(MetricCollector to) {
+        to.counter("logs_alert_evaluations_total", "Evaluations of alert rules, by result.", points -> {
             points.add(evaluations, "result", "ok");
             points.add(failedEvaluations, "result", "failed");
         });
@@ -32,5 +32,5 @@ to.counter("logs_alert_evaluations_total", "Evaluations of alert rules, by resul
         });
         to.gauge("logs_notifications_waiting", "Notifications in the queues of channels.", waiting);
         to.gauge("logs_notification_dead_letters", "Notifications that channels have given up.", deadLetters);
-}
+    }
 }

@@ -1,17 +1,17 @@
 package io.synap.alerting.notification;
 
-import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ExtensionReply;
-import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomSettings;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;

@@ -21,9 +21,6 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
         example = TextTruncation.line(example);
     }
 
-
-
-
     /** Labels of a bounded size. If that changes them, the label {@code cut} has a hash, which keeps the groups apart. */
     public static SortedMap<String, String> bounded(SortedMap<String, String> labels) {
         SortedMap<String, String> kept = new TreeMap<>();
@@ -31,8 +28,11 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
         for (Map.Entry<String, String> each : labels.entrySet()) {
             String name = TextTruncation.line(each.getKey(), VALUE_BYTES_MAX);
             String value = TextTruncation.line(each.getValue(), VALUE_BYTES_MAX);
-            bytes +=
-                    6 + (name + value).codePoints().map(TextTruncation::bytesInJson).sum();
+            bytes += 6
+                    + (name + value)
+                            .codePoints()
+                            .map(TextTruncation::bytesInJson)
+                            .sum();
             if (bytes <= LABELS_BYTES_MAX) {
                 kept.put(name, value);
             }

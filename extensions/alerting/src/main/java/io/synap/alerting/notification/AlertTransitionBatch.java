@@ -48,6 +48,17 @@ public record AlertTransitionBatch(
                         groupsOmitted)));
     }
 
-/** The alerts that fire and are not suppressed. */
-public List<FiringAlert> firing() { return changes.stream().filter(change -> change.status().equals(AlertStateTracker.FIRING) && change.suppressed() == null).map(change -> new FiringAlert(origin.project(), origin.id(), origin.severity(), change.labels(), change.value(), change.summary())).toList(); }
+    /** The alerts that fire and are not suppressed. */
+    public List<FiringAlert> firing() {
+        return changes.stream()
+                .filter(change -> change.status().equals(AlertStateTracker.FIRING) && change.suppressed() == null)
+                .map(change -> new FiringAlert(
+                        origin.project(),
+                        origin.id(),
+                        origin.severity(),
+                        change.labels(),
+                        change.value(),
+                        change.summary()))
+                .toList();
+    }
 }

@@ -1,13 +1,13 @@
 package io.synap.alerting.notification;
 
-import io.synap.extension.text.TextTruncation;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
 import io.synap.client.queue.QueueStats;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,8 +47,9 @@ final class ChannelDeliveryWorker {
     private long waiting;
     private long deadLetters;
 
-    ChannelDeliveryWorker(LogProjectStore store, AlertCounters counters, NotificationSender sender, String project, String id) {
-this.counters = counters;
+    ChannelDeliveryWorker(
+            LogProjectStore store, AlertCounters counters, NotificationSender sender, String project, String id) {
+        this.counters = counters;
         this.store = store;
         this.sender = sender;
         this.project = project;

@@ -1,21 +1,21 @@
 package io.synap.alerting.notification;
 
-import io.synap.extension.http.WebhookClient;
-import io.synap.extension.http.WebhookSignature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.command.ExtensionReply;
-import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomSettings;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.http.WebhookClient;
+import io.synap.extension.http.WebhookSignature;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -110,8 +110,7 @@ final class NotificationChannelCommands {
                 Map.entry(GET, request -> ExtensionReply.of(json(named(request)))),
                 Map.entry(
                         UPDATE,
-                        request ->
-                                catalogue.exclusively(() -> ExtensionReply.of(json(save(named(request), request))))),
+                        request -> catalogue.exclusively(() -> ExtensionReply.of(json(save(named(request), request))))),
                 Map.entry(DELETE, request -> catalogue.exclusively(() -> delete(named(request)))));
     }
 

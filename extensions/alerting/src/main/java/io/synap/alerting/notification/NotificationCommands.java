@@ -1,7 +1,7 @@
 package io.synap.alerting.notification;
 
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.LogCommand;
 import io.synap.logs.store.LogProjectStore;
 import java.util.HashMap;
 import java.util.List;

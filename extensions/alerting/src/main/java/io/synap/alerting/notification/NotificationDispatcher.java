@@ -1,10 +1,5 @@
 package io.synap.alerting.notification;
 
-import io.synap.extension.http.OutboundTransport;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Overflow;
@@ -12,6 +7,11 @@ import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.transport.Durability;
+import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -27,7 +27,7 @@ public final class NotificationDispatcher {
 
     private static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
 
-private final AlertCounters counters;
+    private final AlertCounters counters;
     private final LogProjectStore store;
     private final MetadataStore catalogue;
     private final NotificationSender sender;
@@ -37,14 +37,17 @@ private final AlertCounters counters;
     private final Map<String, ChannelDeliveryWorker> deliveryWorkers = new HashMap<>();
     private boolean started;
 
-    public NotificationDispatcher(LogProjectStore store, AlertCounters counters, NotificationSettings settings, OutboundTransport outboundTransport) {
-this.counters = counters;
+    public NotificationDispatcher(
+            LogProjectStore store,
+            AlertCounters counters,
+            NotificationSettings settings,
+            OutboundTransport outboundTransport) {
+        this.counters = counters;
         this.store = store;
         this.catalogue = store.catalogue();
         BlockingRooms<byte[]> rooms =
                 store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
-        this.sender = new NotificationSender(
-                rooms::publish, settings, outboundTransport, store.clock());
+        this.sender = new NotificationSender(rooms::publish, settings, outboundTransport, store.clock());
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
@@ -175,6 +178,7 @@ this.counters = counters;
             return idle;
         }
         return deliveryWorkers.computeIfAbsent(
-                NotificationChannel.queue(project, id), queue -> new ChannelDeliveryWorker(store, counters, sender, project, id));
+                NotificationChannel.queue(project, id),
+                queue -> new ChannelDeliveryWorker(store, counters, sender, project, id));
     }
 }

@@ -1,12 +1,12 @@
 package io.synap.alerting.notification;
 
-import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.http.OutboundTransport;
-import io.synap.extension.http.WebhookClient;
+import io.synap.client.room.NewEvent;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
+import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.WebhookClient;
+import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.room.NewEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;

@@ -9,5 +9,4 @@ import java.util.List;
  * @param recipients addresses, and domains as {@code *@example.com}
  * @param mail whether there is an SMTP server
  */
-public record NotificationSettings(List<String> hosts, List<String> recipients, boolean mail) {
-}
+public record NotificationSettings(List<String> hosts, List<String> recipients, boolean mail) {}

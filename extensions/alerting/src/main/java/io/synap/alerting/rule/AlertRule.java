@@ -1,8 +1,8 @@
 package io.synap.alerting.rule;
 
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.alerting.notification.AlertOrigin;
+import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.store.MetadataStore;
 import java.time.Duration;
 import java.util.List;

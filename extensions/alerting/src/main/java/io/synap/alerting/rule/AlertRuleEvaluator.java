@@ -1,17 +1,17 @@
 package io.synap.alerting.rule;
 
-import io.synap.extension.text.TextTruncation;
+import io.synap.alerting.notification.AlertCounters;
 import io.synap.alerting.notification.AlertOrigin;
 import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.alerting.notification.NotificationDispatcher;
-import io.synap.alerting.notification.AlertCounters;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.NewEvent;
 import io.synap.client.transport.Durability;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.store.LogProjectStore;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -26,7 +26,7 @@ final class AlertRuleEvaluator {
     /** A rule that waits longer for its lines says so. */
     private static final long WAIT_MILLIS_MAX = 60_000;
 
-private final AlertCounters counters;
+    private final AlertCounters counters;
     private final LogProjectStore store;
     private final NotificationDispatcher channels;
     private final String room;
@@ -50,8 +50,9 @@ private final AlertCounters counters;
     private long storedMillis;
     private long storedOffset;
 
-    AlertRuleEvaluator(LogProjectStore store, AlertCounters counters, NotificationDispatcher channels, AlertOrigin origin) {
-this.counters = counters;
+    AlertRuleEvaluator(
+            LogProjectStore store, AlertCounters counters, NotificationDispatcher channels, AlertOrigin origin) {
+        this.counters = counters;
         this.store = store;
         this.channels = channels;
         this.origin = origin;

@@ -1,12 +1,12 @@
 package io.synap.alerting.rule;
 
-import io.synap.extension.storage.ReservedNames;
 import io.synap.alerting.notification.AlertOrigin;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.room.From;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Map;

@@ -1,15 +1,15 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertCounters;
-import io.synap.extension.ExtensionService;
-import io.synap.alerting.notification.NotificationSettings;
-import io.synap.extension.metrics.ServerMetricSource;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ExtensionHandler;
-import io.synap.logs.query.index.LogIndex;
 import io.synap.alerting.notification.NotificationCommands;
 import io.synap.alerting.notification.NotificationDispatcher;
+import io.synap.alerting.notification.NotificationSettings;
+import io.synap.extension.ExtensionService;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.metrics.ServerMetricSource;
+import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
@@ -45,7 +45,7 @@ public final class AlertService implements ExtensionService {
     /** The state of a rule must fit into one event. */
     private static final int RULE_GROUPS_MAX = 200;
 
-private final AlertCounters counters;
+    private final AlertCounters counters;
     private final LogProjectStore store;
     private final LogIndex index;
     private final ServerMetricSource figures;
@@ -60,8 +60,13 @@ private final AlertCounters counters;
 
     /** Starts nothing. */
     public AlertService(
-            LogProjectStore store, AlertCounters counters, NotificationSettings settings, LogIndex index, OutboundTransport outboundTransport, ServerMetricSource figures) {
-this.counters = counters;
+            LogProjectStore store,
+            AlertCounters counters,
+            NotificationSettings settings,
+            LogIndex index,
+            OutboundTransport outboundTransport,
+            ServerMetricSource figures) {
+        this.counters = counters;
         this.figures = figures;
         this.index = index;
         this.store = store;

@@ -2,14 +2,14 @@ package io.synap.alerting.rule;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.analysis.anomaly.AnomalySensitivity;
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.alerting.notification.AlertArgumentParser;
-import io.synap.logs.parse.LogEntryLevel;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.extension.text.SnakeCaseJson;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

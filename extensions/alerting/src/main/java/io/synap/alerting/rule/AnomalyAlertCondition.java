@@ -1,8 +1,8 @@
 package io.synap.alerting.rule;
 
+import io.synap.alerting.notification.AlertMatch;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.analysis.anomaly.RecentAnomalyDetector;
-import io.synap.alerting.notification.AlertMatch;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;

@@ -1,16 +1,16 @@
 package io.synap.alerting.rule;
 
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.room.From;
-import io.synap.client.room.ReadOptions;
-import io.synap.client.room.RoomEvent;
-import io.synap.client.room.RoomInfo;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;

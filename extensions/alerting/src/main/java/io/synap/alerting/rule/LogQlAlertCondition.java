@@ -1,5 +1,6 @@
 package io.synap.alerting.rule;
 
+import io.synap.alerting.notification.AlertMatch;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.query.logql.LabeledLogLine;
 import io.synap.logs.query.logql.LogLineSource;
@@ -8,7 +9,6 @@ import io.synap.logs.query.logql.MetricQueryResult;
 import io.synap.logs.query.logql.MetricSeries;
 import io.synap.logs.query.logql.QueryTimeSteps;
 import io.synap.logs.query.loki.IndexedLineSource;
-import io.synap.alerting.notification.AlertMatch;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

@@ -1,10 +1,10 @@
 package io.synap.alerting.rule;
 
-import io.synap.extension.metrics.ServerMetricSource;
-import io.synap.extension.metrics.ServerMetricSource.Metric;
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.alerting.notification.AlertMatch;
 import io.synap.alerting.notification.AlertTransitionBatch;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.metrics.ServerMetricSource;
+import io.synap.extension.metrics.ServerMetricSource.Metric;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.Optional;

@@ -1,14 +1,14 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertCounters;
-import io.synap.extension.text.TextTruncation;
 import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.NotificationDispatcher;
+import io.synap.client.room.From;
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.client.room.From;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -41,7 +41,7 @@ final class ProjectAlertEvaluator {
     /** Whether a turn waits for a thread or runs. */
     final AtomicBoolean isQueued = new AtomicBoolean();
 
-private final AlertCounters counters;
+    private final AlertCounters counters;
     private final LogProjectStore store;
     private final NotificationDispatcher channels;
     private final Function<AlertRule, AlertCondition> conditions;
@@ -59,11 +59,12 @@ private final AlertCounters counters;
 
     /** @param conditions makes those that read no records */
     ProjectAlertEvaluator(
-            LogProjectStore store, AlertCounters counters,
+            LogProjectStore store,
+            AlertCounters counters,
             NotificationDispatcher channels,
             Function<AlertRule, AlertCondition> conditions,
             String project) {
-this.counters = counters;
+        this.counters = counters;
         this.store = store;
         this.channels = channels;
         this.conditions = conditions;

@@ -1,8 +1,8 @@
 package io.synap.alerting.rule;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import io.synap.alerting.notification.AlertMatch;
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.synap.alerting.rule;
 
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.alerting.notification.AlertMatch;
+import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.window.EndpointKey;
 import io.synap.monitoring.window.RequestStatistics;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.client.room.NewEvent;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.http.WebhookSignature;
-import io.synap.client.room.NewEvent;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;

@@ -1,13 +1,13 @@
 package io.synap.monitoring.ingest;
 
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.http.HttpRequestRecord;
 import io.synap.logs.ingest.shipper.LazyJsonValue;
 import io.synap.logs.ingest.shipper.LogAttributeCollector;
 import io.synap.logs.ingest.shipper.OtlpAnyValue;
 import io.synap.logs.ingest.shipper.OtlpLogsProtocol;
 import io.synap.logs.ingest.shipper.ProtobufFieldReader;
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.monitoring.geo.GeoLocator;
-import io.synap.extension.http.HttpRequestRecord;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;

@@ -1,16 +1,16 @@
 package io.synap.monitoring.ingest;
 
-import io.synap.monitoring.request.RequestCounters;
+import io.synap.client.room.NewEvent;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.extension.redaction.RedactionSettings;
+import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.ingest.shipper.IngestHeapBudget;
 import io.synap.logs.ingest.shipper.LogIngestBatch;
-import io.synap.extension.redaction.TextRedactor;
-import io.synap.monitoring.request.HttpCapture;
-import io.synap.extension.http.HttpRequestRecord;
-import io.synap.monitoring.request.RequestBatchEncoder;
-import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.redaction.RedactionSettings;
-import io.synap.client.room.NewEvent;
+import io.synap.monitoring.request.HttpCapture;
+import io.synap.monitoring.request.RequestBatchEncoder;
+import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -104,7 +104,8 @@ final class RequestIngestBatch {
     }
 
     /** Returns when the records are on disk. */
-    Receipt commit(LogProjectStore store, RequestCounters counters, String project, String protocol, HttpCapture.Sink sink) {
+    Receipt commit(
+            LogProjectStore store, RequestCounters counters, String project, String protocol, HttpCapture.Sink sink) {
         if (batch.count() > 0) {
             endBatch();
         }

@@ -1,20 +1,20 @@
 package io.synap.monitoring.ingest;
 
-import io.synap.monitoring.request.RequestCounters;
 import static io.synap.extension.command.LogCommand.PROJECT;
 
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.ingest.shipper.IngestHeapBudget;
 import io.synap.logs.ingest.shipper.IngestTextDecoder;
 import io.synap.logs.ingest.shipper.LogLineIngestCommands;
 import io.synap.logs.ingest.shipper.OtlpLogsProtocol;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.command.ExtensionReply;
-import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.request.HttpCapture;
-import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.request.RequestCounters;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -43,15 +43,19 @@ public final class RequestIngestCommands {
 
     public static final List<LogCommand> COMMANDS = List.of(PUSH, OTLP);
 
-private final RequestCounters counters;
+    private final RequestCounters counters;
     private final LogProjectStore store;
     private final LogLineIngestCommands shippers;
     private final GeoLocator geography;
     private final HttpCapture.Sink captures;
 
     public RequestIngestCommands(
-            LogProjectStore store, RequestCounters counters, LogLineIngestCommands shippers, GeoLocator geography, HttpCapture.Sink captures) {
-this.counters = counters;
+            LogProjectStore store,
+            RequestCounters counters,
+            LogLineIngestCommands shippers,
+            GeoLocator geography,
+            HttpCapture.Sink captures) {
+        this.counters = counters;
         this.store = store;
         this.shippers = shippers;
         this.geography = geography;

@@ -1,12 +1,12 @@
 package io.synap.monitoring.ingest;
 
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.http.GeoLocation;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.ingest.shipper.IngestTextDecoder;
 import io.synap.logs.ingest.shipper.LazyJsonValue;
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.monitoring.geo.GeoLocationParser;
 import io.synap.monitoring.geo.GeoLocator;
-import io.synap.extension.http.GeoLocation;
 import io.synap.monitoring.request.HttpCapture;
 import io.synap.protocol.error.SynapException;
 import java.util.LinkedHashMap;

@@ -1,11 +1,11 @@
 package io.synap.monitoring.replay;
 
-import io.synap.extension.text.TextTruncation;
 import io.synap.extension.redaction.InvisibleCharacterFilter;
+import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.redaction.SecretFieldFinder;
 import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.redaction.RedactionSettings;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
@@ -274,7 +274,8 @@ final class HttpRedactor {
         places.add(
                 places.size() < PLACES_MAX && notes++ < NOTES_MAX
                         ? TextTruncation.abridge(
-                                field("", TextTruncation.cut(place + below.get(), 2 * PLACE_CHARS_MAX)), PLACE_CHARS_MAX)
+                                field("", TextTruncation.cut(place + below.get(), 2 * PLACE_CHARS_MAX)),
+                                PLACE_CHARS_MAX)
                         : "/" + place.split("/", 3)[1]);
     }
 }

@@ -12,8 +12,7 @@ record PathGlob(String text) {
     /** @throws SynapException INVALID_ARGUMENT */
     static PathGlob of(String field, String text) {
         if (!text.startsWith("/") || text.length() > CHARS_MAX) {
-            throw ExtensionRequest.invalid(
-                    field + " must start with /, and have at most " + CHARS_MAX + " characters");
+            throw ExtensionRequest.invalid(field + " must start with /, and have at most " + CHARS_MAX + " characters");
         }
         return new PathGlob(text);
     }

@@ -26,9 +26,9 @@ public final class ReplayCounters implements ExtensionMetrics {
         public final LongAdder failed = new LongAdder();
     }
 
-@Override
-public void collect(MetricCollector to) {
-to.counter("replay_captures_total", "Captures that services have offered, by result.", points -> {
+    @Override
+    public void collect(MetricCollector to) {
+        to.counter("replay_captures_total", "Captures that services have offered, by result.", points -> {
             points.add(captures.stored, "result", "stored");
             points.add(captures.skipped, "result", "skipped");
             points.add(captures.dropped, "result", "dropped");
@@ -40,5 +40,5 @@ to.counter("replay_captures_total", "Captures that services have offered, by res
             points.add(refused, "result", "refused");
             points.add(failed, "result", "failed");
         });
-}
+    }
 }

@@ -1,8 +1,8 @@
 package io.synap.monitoring.replay;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.TextTruncation;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;

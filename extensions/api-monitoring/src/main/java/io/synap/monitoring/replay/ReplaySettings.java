@@ -17,5 +17,4 @@ public record ReplaySettings(
         int bodyBytesMax,
         int snapshotsPerSecond,
         Duration retention,
-        long retentionBytes) {
-}
+        long retentionBytes) {}

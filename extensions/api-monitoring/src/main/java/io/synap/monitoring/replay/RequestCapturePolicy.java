@@ -2,9 +2,9 @@ package io.synap.monitoring.replay;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import java.util.List;

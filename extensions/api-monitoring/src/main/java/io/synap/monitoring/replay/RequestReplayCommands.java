@@ -1,17 +1,17 @@
 package io.synap.monitoring.replay;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
@@ -73,16 +73,20 @@ public final class RequestReplayCommands {
 
     public static final List<LogCommand> COMMANDS = List.of(LIST, GET, DELETE, SEND, GET_SETTINGS, CONFIGURE);
 
-private final ReplayCounters counters;
-private final ReplaySettings settings;
+    private final ReplayCounters counters;
+    private final ReplaySettings settings;
     private final LogProjectStore store;
     private final RequestSnapshotStore snapshots;
     private final RequestReplayer replayer;
 
     public RequestReplayCommands(
-            LogProjectStore store, ReplaySettings settings, ReplayCounters counters, RequestSnapshotStore snapshots, OutboundTransport outboundTransport) {
-this.settings = settings;
-this.counters = counters;
+            LogProjectStore store,
+            ReplaySettings settings,
+            ReplayCounters counters,
+            RequestSnapshotStore snapshots,
+            OutboundTransport outboundTransport) {
+        this.settings = settings;
+        this.counters = counters;
         this.store = store;
         this.snapshots = snapshots;
         this.replayer = new RequestReplayer(settings, outboundTransport);

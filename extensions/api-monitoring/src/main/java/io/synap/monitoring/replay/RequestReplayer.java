@@ -1,10 +1,10 @@
 package io.synap.monitoring.replay;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayOutputStream;

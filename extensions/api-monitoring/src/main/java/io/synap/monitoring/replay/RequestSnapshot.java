@@ -1,12 +1,12 @@
 package io.synap.monitoring.replay;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.RoomEvent;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.monitoring.request.HttpCapture;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.room.RoomEvent;
+import io.synap.extension.text.TextTruncation;
+import io.synap.monitoring.request.HttpCapture;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

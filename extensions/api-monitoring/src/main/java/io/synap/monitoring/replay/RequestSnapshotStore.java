@@ -1,13 +1,6 @@
 package io.synap.monitoring.replay;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.monitoring.request.HttpCapture;
-import io.synap.logs.store.LogProjectDefinition;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.BlockingRooms;
@@ -17,6 +10,13 @@ import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.transport.Durability;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.store.LogProjectDefinition;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.monitoring.request.HttpCapture;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -55,7 +55,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
     /** The project and the stream id. */
     private static final Pattern ID = Pattern.compile("([A-Za-z0-9][A-Za-z0-9._-]{0,63})-(\\d{1,18}-\\d{1,18})");
 
-private final ReplayCounters counters;
+    private final ReplayCounters counters;
     private final LogProjectStore store;
     private final ReplaySettings settings;
     private final RandomGenerator random;
@@ -91,8 +91,8 @@ private final ReplayCounters counters;
     }
 
     public RequestSnapshotStore(LogProjectStore store, ReplaySettings settings, ReplayCounters counters) {
-this.settings = settings;
-this.counters = counters;
+        this.settings = settings;
+        this.counters = counters;
         this.store = store;
         this.random = new Random(store.clock().millis());
     }

@@ -9,7 +9,6 @@ import java.util.regex.Pattern;
 /** Normalizes request paths and endpoints. Stateless. */
 public final class EndpointNormalizer {
 
-
     private static final int ENDPOINT_CHARS_MAX = 256;
     private static final Pattern ORIGIN = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]*://[^/?#]*");
     private static final Pattern SESSION = Pattern.compile("(?i);jsessionid=[^/;]*");

@@ -1,8 +1,8 @@
 package io.synap.monitoring.request;
 
+import io.synap.client.room.RoomEvent;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
-import io.synap.client.room.RoomEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

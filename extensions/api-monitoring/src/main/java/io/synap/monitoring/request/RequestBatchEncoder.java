@@ -1,9 +1,9 @@
 package io.synap.monitoring.request;
 
-import io.synap.extension.http.GeoLocation;
-import io.synap.extension.http.HttpRequestRecord;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.http.GeoLocation;
+import io.synap.extension.http.HttpRequestRecord;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -23,16 +23,13 @@ public final class RequestCounters implements ExtensionMetrics {
         Objects.requireNonNull(received.get(protocol)).add(records);
     }
 
-@Override
-public void collect(MetricCollector to) {
-to.counter(
+    @Override
+    public void collect(MetricCollector to) {
+        to.counter(
                 "monitor_received_records_total",
                 "Records of requests that were stored, by protocol.",
                 points -> received.forEach((protocol, records) -> points.add(records, "protocol", protocol)));
-        to.counter(
-                "monitor_rejected_records_total",
-                "Records of requests that were invalid.",
-                rejected);
+        to.counter("monitor_rejected_records_total", "Records of requests that were invalid.", rejected);
         to.counter(
                 "monitor_dropped_records_total",
                 "Requests to monitor.paths that have no record, by reason.",
@@ -41,5 +38,5 @@ to.counter(
                     points.add(notWritable, "reason", "not_writable");
                     points.add(failed, "reason", "failed");
                 });
-}
+    }
 }

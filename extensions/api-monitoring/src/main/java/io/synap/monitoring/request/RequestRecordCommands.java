@@ -1,13 +1,13 @@
 package io.synap.monitoring.request;
 
-import io.synap.extension.http.HttpRequestRecord;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.http.HttpRequestRecord;
 import io.synap.logs.query.records.LogRecordPager;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;

@@ -1,8 +1,5 @@
 package io.synap.monitoring.request;
 
-import io.synap.extension.http.HttpRequestRecord;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.BlockingRooms;
@@ -11,6 +8,9 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.transport.Durability;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,18 +1,17 @@
 package io.synap.monitoring.trace;
 
-import java.util.function.Supplier;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.query.index.LogIndex;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.JobRun;
 import io.synap.jobs.JobService;
-import io.synap.monitoring.replay.RequestSnapshotStore;
+import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.SnakeCaseJson;
+import io.synap.monitoring.replay.RequestSnapshotStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayDeque;
@@ -24,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -53,7 +53,8 @@ public final class TraceCommands {
     /** Each search has pages of events and its tree on the heap. */
     private final Semaphore searches = new Semaphore(SEARCHES_MAX, true);
 
-    public TraceCommands(LogProjectStore store, LogIndex index, RequestSnapshotStore snapshots, Supplier<JobService> jobs) {
+    public TraceCommands(
+            LogProjectStore store, LogIndex index, RequestSnapshotStore snapshots, Supplier<JobService> jobs) {
         this.store = store;
         this.index = index;
         this.snapshots = snapshots;
@@ -67,8 +68,7 @@ public final class TraceCommands {
     private ExtensionReply get(ExtensionRequest request) {
         String id = request.text("correlation_id");
         if (id.isEmpty() || id.length() > TraceNode.TEXT_CHARS_MAX) {
-            throw ExtensionRequest.invalid(
-                    "correlation_id must have 1 to " + TraceNode.TEXT_CHARS_MAX + " characters");
+            throw ExtensionRequest.invalid("correlation_id must have 1 to " + TraceNode.TEXT_CHARS_MAX + " characters");
         }
         TraceSearchState chain = new TraceSearchState(request, projects(request));
         try {

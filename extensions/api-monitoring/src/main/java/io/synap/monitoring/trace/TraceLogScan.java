@@ -1,11 +1,11 @@
 package io.synap.monitoring.trace;
 
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.query.index.IndexSearch;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.query.index.SearchCriteria;
-import io.synap.logs.parse.LogEntryLevel;
-import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,9 +1,9 @@
 package io.synap.monitoring.trace;
 
-import io.synap.extension.text.TextTruncation;
-import io.synap.extension.http.Traceparent;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.http.Traceparent;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,5 @@
 package io.synap.monitoring.trace;
 
-import io.synap.extension.command.ProjectPermission;
 import io.synap.client.SynapClient;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.DeadLetterFilter;
@@ -8,6 +7,7 @@ import io.synap.client.queue.DeadLetterPage;
 import io.synap.client.queue.MessagePage;
 import io.synap.client.queue.QueuePage;
 import io.synap.client.queue.StoredMessage;
+import io.synap.extension.command.ProjectPermission;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;

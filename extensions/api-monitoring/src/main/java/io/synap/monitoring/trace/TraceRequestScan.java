@@ -1,14 +1,14 @@
 package io.synap.monitoring.trace;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.monitoring.replay.RequestSnapshotStore;
+import io.synap.client.room.From;
+import io.synap.client.room.RoomEvent;
 import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.replay.RequestSnapshotStore;
 import io.synap.monitoring.request.RequestBatchDecoder;
 import io.synap.monitoring.request.RequestBatchEncoder;
 import io.synap.monitoring.request.RequestRecordStore;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.client.room.From;
-import io.synap.client.room.RoomEvent;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.synap.monitoring.trace;
 
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.client.error.SynapClientException;
+import io.synap.extension.command.ExtensionRequest;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayDeque;

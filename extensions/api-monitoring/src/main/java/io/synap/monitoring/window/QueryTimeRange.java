@@ -1,8 +1,8 @@
 package io.synap.monitoring.window;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 

@@ -1,7 +1,7 @@
 package io.synap.monitoring.window;
 
-import io.synap.logs.analysis.duration.DurationHistogram;
 import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.analysis.duration.DurationHistogram;
 import io.synap.logs.store.Varints;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;

@@ -2,14 +2,14 @@ package io.synap.monitoring.window;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

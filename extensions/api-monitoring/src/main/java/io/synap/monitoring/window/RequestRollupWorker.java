@@ -1,12 +1,12 @@
 package io.synap.monitoring.window;
 
-import io.synap.monitoring.request.RequestRecordStore;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.client.live.Listening;
 import io.synap.client.live.Live;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.room.RoomInfo;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.monitoring.request.RequestRecordStore;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -46,8 +46,8 @@ public final class RequestRollupWorker {
      */
     public record Processed(long projects, long records, long sealedWindows, long removedWindows) {}
 
-private final RollupCounters counters;
-private final RollupSettings settings;
+    private final RollupCounters counters;
+    private final RollupSettings settings;
     private final LogProjectStore store;
     private final WindowWatermark closing;
     private final ReentrantLock stepping = new ReentrantLock(true);
@@ -66,8 +66,8 @@ private final RollupSettings settings;
 
     /** Starts nothing. */
     public RequestRollupWorker(LogProjectStore store, RollupSettings settings, RollupCounters counters) {
-this.settings = settings;
-this.counters = counters;
+        this.settings = settings;
+        this.counters = counters;
         this.store = store;
         this.closing = new WindowWatermark(store.clock());
     }
@@ -230,6 +230,8 @@ this.counters = counters;
                 1,
                 records,
                 sealed,
-                Stream.of(RollupResolution.values()).mapToLong(level -> rooms.retain(level, settings)).sum());
+                Stream.of(RollupResolution.values())
+                        .mapToLong(level -> rooms.retain(level, settings))
+                        .sum());
     }
 }

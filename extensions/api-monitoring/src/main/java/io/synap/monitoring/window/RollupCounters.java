@@ -12,9 +12,9 @@ public final class RollupCounters implements ExtensionMetrics {
     public final LongAdder lostBatches = new LongAdder();
     public final LongAdder errors = new LongAdder();
 
-@Override
-public void collect(MetricCollector to) {
-to.counter(
+    @Override
+    public void collect(MetricCollector to) {
+        to.counter(
                 "monitor_window_records_total",
                 "Records of requests that were read for windows, by result.",
                 points -> {
@@ -26,9 +26,6 @@ to.counter(
                 "monitor_window_lost_batches_total",
                 "Batches of records that were removed before they were folded.",
                 lostBatches);
-        to.counter(
-                "monitor_window_errors_total",
-                "Attempts to fold records that have failed.",
-                errors);
-}
+        to.counter("monitor_window_errors_total", "Attempts to fold records that have failed.", errors);
+    }
 }

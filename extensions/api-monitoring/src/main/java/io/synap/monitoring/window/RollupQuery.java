@@ -1,12 +1,12 @@
 package io.synap.monitoring.window;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.From;
 import io.synap.logs.query.records.LogRecordQuery;
-import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.client.room.From;
+import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 package io.synap.monitoring.window;
 
-import io.synap.extension.http.HttpRequestRecord;
-import io.synap.monitoring.request.RequestBatchDecoder;
-import io.synap.monitoring.request.RequestRecordStore;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.monitoring.request.RequestBatchDecoder;
+import io.synap.monitoring.request.RequestRecordStore;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -47,7 +47,7 @@ final class RollupStep {
     /** All open minutes must fit into one command. */
     private static final long OPEN_MINUTES_BYTES_MAX = 6 << 20;
 
-private final RollupCounters counters;
+    private final RollupCounters counters;
     private final LogProjectStore store;
     private final RollupStore rooms;
     private final String project;
@@ -79,9 +79,10 @@ private final RollupCounters counters;
     }
 
     /** @param nowMillis see {@link WindowWatermark} */
-    RollupStep(LogProjectStore store, RollupSettings settings, RollupCounters counters, String project, long nowMillis) {
-this.settings = settings;
-this.counters = counters;
+    RollupStep(
+            LogProjectStore store, RollupSettings settings, RollupCounters counters, String project, long nowMillis) {
+        this.settings = settings;
+        this.counters = counters;
         this.store = store;
         this.project = project;
         rooms = new RollupStore(store, project);

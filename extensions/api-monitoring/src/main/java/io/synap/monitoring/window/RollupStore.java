@@ -1,8 +1,5 @@
 package io.synap.monitoring.window;
 
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.BlockingRooms;
@@ -13,6 +10,9 @@ import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Trim;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -177,8 +177,7 @@ final class RollupStore {
     }
 
     private RoomSettings retention(RollupResolution level, RollupSettings settings) {
-        RollupSettings.WindowRetention kept =
-                level.kept(settings);
+        RollupSettings.WindowRetention kept = level.kept(settings);
         return RoomSettings.unchanged().keepFor(kept.age()).keepBytes(kept.bytes());
     }
 

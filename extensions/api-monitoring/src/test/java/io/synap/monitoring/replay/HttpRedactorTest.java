@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.monitoring.request.HttpCapture;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.monitoring.request.HttpCapture;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

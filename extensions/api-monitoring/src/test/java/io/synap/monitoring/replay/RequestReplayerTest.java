@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.RoomEvent;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.extension.http.OutboundTransport;
-import io.synap.monitoring.request.HttpCapture;
 import io.synap.extension.http.HttpRequestRecord;
+import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.room.RoomEvent;
+import io.synap.monitoring.request.HttpCapture;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.InputStream;

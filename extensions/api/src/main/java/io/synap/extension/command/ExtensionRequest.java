@@ -1,13 +1,13 @@
 package io.synap.extension.command;
 
-import java.util.List;
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -209,8 +209,7 @@ public record ExtensionRequest(
 
     public static String checkLine(String name, String text) {
         if (!TextTruncation.line(text).equals(text)) {
-            throw invalid(
-                    name + " must be one line of at most 240 bytes, without control characters");
+            throw invalid(name + " must be one line of at most 240 bytes, without control characters");
         }
         return text;
     }
@@ -238,5 +237,4 @@ public record ExtensionRequest(
                 .distinct()
                 .toList();
     }
-
 }

@@ -68,8 +68,7 @@ public final class AllowedHosts {
     /** @throws SynapException if the host of the URL is not allowed */
     public void check(URI url) {
         if (!isListed(url.getHost(), port(url))) {
-            throw new SynapException(
-                    refusal, setting + " does not have the host " + url.getHost() + ":" + port(url));
+            throw new SynapException(refusal, setting + " does not have the host " + url.getHost() + ":" + port(url));
         }
     }
 
@@ -111,5 +110,4 @@ public final class AllowedHosts {
     public static int port(URI url) {
         return url.getPort() >= 0 ? url.getPort() : url.getScheme().equalsIgnoreCase("https") ? 443 : 80;
     }
-
 }

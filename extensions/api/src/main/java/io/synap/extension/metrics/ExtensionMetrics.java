@@ -1,7 +1,7 @@
 package io.synap.extension.metrics;
 
-import java.util.function.ObjLongConsumer;
 import java.util.Set;
+import java.util.function.ObjLongConsumer;
 
 /** Counters of an extension, which it exposes as metrics. Thread-safe. */
 public interface ExtensionMetrics {

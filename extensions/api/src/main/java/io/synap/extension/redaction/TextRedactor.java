@@ -48,7 +48,6 @@ public final class TextRedactor {
         return new RedactionSettings(personal, patterns);
     }
 
-
     /** Also removes what {@link InvisibleCharacterFilter} does, because such a character can hide a secret from the search. */
     public String apply(String original) {
         String text = InvisibleCharacterFilter.of(original);

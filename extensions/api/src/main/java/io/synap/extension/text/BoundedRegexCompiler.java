@@ -1,9 +1,9 @@
 package io.synap.extension.text;
 
-import io.synap.protocol.error.ErrorCode;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +61,8 @@ public final class BoundedRegexCompiler {
 
     private void checkWork(long characters) {
         if (Math.max(size, READ_SIZE) * characters > WORK_MAX) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, 
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
                     "the regular expressions of the query take too long for a line; use simpler ones, or filter the"
                             + " lines first");
         }
@@ -133,7 +134,6 @@ public final class BoundedRegexCompiler {
         }
         return count;
     }
-
 
     private static boolean isAscii(String text) {
         for (int i = 0; i < text.length(); i++) {

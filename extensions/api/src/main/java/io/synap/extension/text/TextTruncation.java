@@ -4,7 +4,7 @@ package io.synap.extension.text;
 public final class TextTruncation {
     private static final int TEXT_BYTES_MAX = 240;
 
-private TextTruncation() {}
+    private TextTruncation() {}
 
     /** The start of a text. It never ends between the halves of a surrogate pair. */
     public static String cut(String text, int charsMax) {

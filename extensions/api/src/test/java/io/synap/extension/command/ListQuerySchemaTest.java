@@ -57,8 +57,8 @@ class ListQuerySchemaTest {
         for (String each : query.split("&", -1)) {
             arguments.put(each.substring(0, each.indexOf('=')), each.substring(each.indexOf('=') + 1));
         }
-        ExtensionRequest request = new ExtensionRequest(
-                arguments, Map.of(), InputStream.nullInputStream(), NOBODY, null);
+        ExtensionRequest request =
+                new ExtensionRequest(arguments, Map.of(), InputStream.nullInputStream(), NOBODY, null);
         return ((ExtensionReply.Value) FIELDS.answer(request, rows.stream(), row -> row)).json();
     }
 

@@ -177,5 +177,4 @@ final class TextRedactorTest {
             assertThat(redaction().apply(text + "\n bob@example.com")).as(piece).doesNotContain("bob");
         }
     }
-
 }

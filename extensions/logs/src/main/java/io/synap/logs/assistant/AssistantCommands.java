@@ -2,18 +2,18 @@ package io.synap.logs.assistant;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.assistant.ai.AiGateway;
-import io.synap.logs.assistant.PromptCache.Prepared;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
-import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.extension.redaction.InvisibleCharacterFilter;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
+import io.synap.logs.assistant.PromptCache.Prepared;
+import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -208,8 +208,7 @@ public final class AssistantCommands {
             AssistantEvidence evidence =
                     new EvidenceCollector(store, meaning, knowledge, parsedRequest.query()).evidence();
             return new Prepared(
-                    AssistantPrompt.of(parsedRequest.query(), evidence, room, store.newRedactor()),
-                    evidence.sources());
+                    AssistantPrompt.of(parsedRequest.query(), evidence, room, store.newRedactor()), evidence.sources());
         });
     }
 

@@ -2,14 +2,14 @@ package io.synap.logs.assistant;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.anomaly.AnomalyFinding;
-import io.synap.logs.assistant.context.AnalysisPromptContext;
 import io.synap.logs.analysis.correlation.Correlation;
 import io.synap.logs.analysis.duration.BottleneckDetector;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.analysis.report.CompletedAnalysis;
-import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.assistant.context.AnalysisPromptContext;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

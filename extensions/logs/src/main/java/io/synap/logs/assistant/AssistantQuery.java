@@ -1,9 +1,9 @@
 package io.synap.logs.assistant;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.InvisibleCharacterFilter;
+import io.synap.logs.assistant.ai.AiGateway;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.synap.logs.assistant;
 
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.extension.text.ClasspathResources;
+import io.synap.logs.analysis.report.AnalysisReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

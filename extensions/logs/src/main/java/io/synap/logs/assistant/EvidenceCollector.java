@@ -1,25 +1,25 @@
 package io.synap.logs.assistant;
 
+import io.synap.extension.redaction.InvisibleCharacterFilter;
 import io.synap.extension.text.TextTruncation;
-import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.logs.analysis.classify.ErrorCategory;
 import io.synap.logs.analysis.classify.PatternClassification;
 import io.synap.logs.analysis.classify.PatternClassifier;
-import io.synap.logs.assistant.context.AnalysisPromptContext;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
-import io.synap.logs.query.semantic.MessageTerms;
-import io.synap.logs.query.semantic.SemanticPatternSearch;
-import io.synap.logs.parse.LogEntryLevel;
-import io.synap.logs.parse.LogStreamParser;
-import io.synap.logs.parse.ParsedLogEntry;
-import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.mining.pattern.PatternSummary;
-import io.synap.logs.mining.pattern.StoredPatternReader;
-import io.synap.extension.redaction.InvisibleCharacterFilter;
 import io.synap.logs.analysis.report.AnalysisComparisonInput;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.analysis.report.AnalysisReport.TopPattern;
 import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.logs.assistant.context.AnalysisPromptContext;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.parse.LogStreamParser;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.query.semantic.MessageTerms;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -104,7 +104,8 @@ final class EvidenceCollector {
                 .filter(AiGateway.Message::fromUser)
                 .limit(QUESTIONS_MAX)
                 .flatMap(each ->
-                        fitting(TextTruncation.cut(InvisibleCharacterFilter.of(each.text()), SEARCH_CHARS_MAX)).stream())
+                        fitting(TextTruncation.cut(InvisibleCharacterFilter.of(each.text()), SEARCH_CHARS_MAX))
+                                .stream())
                 .findFirst()
                 .orElseGet(() -> overview(AssistantEvidence.Choice.ASKED));
     }
@@ -252,8 +253,8 @@ final class EvidenceCollector {
     }
 
     private AssistantEvidence.Item withKnowledge(TopPattern pattern) {
-        String text =
-                TextTruncation.cut(pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
+        String text = TextTruncation.cut(
+                pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
         return new AssistantEvidence.Item(
                 pattern,
                 text.isBlank()

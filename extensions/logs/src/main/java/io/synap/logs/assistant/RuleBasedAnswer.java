@@ -1,15 +1,15 @@
 package io.synap.logs.assistant;
 
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.tokenbudget.LlmTokenEstimator;
 import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
 import io.synap.logs.analysis.classify.ErrorCategory;
 import io.synap.logs.analysis.correlation.Correlation;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
-import io.synap.logs.parse.LogEntryLevel;
-import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.analysis.report.AnalysisReport.TopPattern;
 import io.synap.logs.analysis.report.CompletedAnalysis;
-import io.synap.extension.tokenbudget.LlmTokenEstimator;
+import io.synap.logs.parse.LogEntryLevel;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

@@ -6,13 +6,13 @@ import static io.synap.logs.export.ReportValueFormat.count;
 import static io.synap.logs.export.ReportValueFormat.duration;
 import static io.synap.logs.export.ReportValueFormat.percent;
 
-import io.synap.extension.text.HtmlBuilder;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.analysis.classify.ErrorSeverity;
-import io.synap.logs.parse.LogEntryLevel;
-import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.extension.text.ClasspathResources;
+import io.synap.extension.text.HtmlBuilder;
 import io.synap.extension.text.Sha256;
+import io.synap.logs.analysis.classify.ErrorSeverity;
+import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.logs.parse.LogEntryLevel;
 import java.time.ZoneId;
 import java.util.Collections;
 import java.util.Comparator;

@@ -1,12 +1,12 @@
 package io.synap.logs.export;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.logs.parse.SwarByteSearch;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.parse.SwarByteSearch;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;

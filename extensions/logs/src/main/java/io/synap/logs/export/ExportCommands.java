@@ -1,13 +1,13 @@
 package io.synap.logs.export;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

@@ -1,11 +1,11 @@
 package io.synap.logs.export;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.TextRedactor;
-import io.synap.client.error.SynapClientException;
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.OutputStream;

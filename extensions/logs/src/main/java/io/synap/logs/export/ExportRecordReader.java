@@ -1,18 +1,18 @@
 package io.synap.logs.export;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.query.index.SearchCriteria;
-import io.synap.logs.query.records.LogRecordQuery;
-import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.logs.analysis.report.CompletedAnalysis;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.query.index.SearchCriteria;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.OptionalLong;

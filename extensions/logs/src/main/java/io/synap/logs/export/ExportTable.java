@@ -1,8 +1,8 @@
 package io.synap.logs.export;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
 import io.synap.logs.query.records.LogRecordQuery;
 import java.util.List;
 import java.util.Locale;

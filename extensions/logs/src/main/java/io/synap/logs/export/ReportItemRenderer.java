@@ -6,10 +6,10 @@ import static io.synap.logs.export.ReportValueFormat.count;
 import static io.synap.logs.export.ReportValueFormat.duration;
 import static io.synap.logs.export.ReportValueFormat.percent;
 
-import io.synap.extension.text.HtmlBuilder;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.parse.LogEntryLevel;
+import io.synap.extension.text.HtmlBuilder;
 import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.logs.parse.LogEntryLevel;
 import java.util.List;
 
 /**

@@ -1,9 +1,9 @@
 package io.synap.logs.export;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.logs.store.MetadataStore;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import java.util.HashMap;
 import java.util.Map;
 

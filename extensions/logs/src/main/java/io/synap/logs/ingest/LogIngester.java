@@ -1,5 +1,6 @@
 package io.synap.logs.ingest;
 
+import io.synap.client.room.NewEvent;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.MultilineDetector;
@@ -9,7 +10,6 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.RawLineBatch;
-import io.synap.client.room.NewEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;

@@ -9,8 +9,6 @@ public final class CharScanner {
 
     private CharScanner() {}
 
-
-
     /** Zero beyond the end. */
     static char at(String text, int index) {
         return index < text.length() ? text.charAt(index) : 0;

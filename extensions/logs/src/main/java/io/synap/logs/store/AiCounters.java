@@ -1,8 +1,8 @@
 package io.synap.logs.store;
 
 import io.synap.extension.metrics.ExtensionMetrics;
-import java.util.List;
 import io.synap.extension.metrics.MetricCollector;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.DoubleAdder;
@@ -44,14 +44,18 @@ public final class AiCounters implements ExtensionMetrics {
         return providers.computeIfAbsent(provider, _ -> new Calls());
     }
 
-@Override
-public void declare(Timers timers) { durations = timers.create(
+    @Override
+    public void declare(Timers timers) {
+        durations = timers.create(
                 "ai_request_duration_seconds",
-                "Time from a request to an AI provider to the end of its answer.", "provider", providers.keySet()); }
+                "Time from a request to an AI provider to the end of its answer.",
+                "provider",
+                providers.keySet());
+    }
 
-@Override
-public void collect(MetricCollector to) {
-to.counter(
+    @Override
+    public void collect(MetricCollector to) {
+        to.counter(
                 "ai_requests_total",
                 "Attempts to call an AI provider, by how they have ended.",
                 points -> providers.forEach((name, calls) -> {
@@ -83,5 +87,5 @@ to.counter(
             points.add(cacheMisses, "result", "miss");
         });
         to.gauge("ai_cache_entries", "Answers in the cache.", cacheEntries.getAsLong());
-}
+    }
 }

@@ -1,8 +1,8 @@
 package io.synap.logs.store;
 
-import io.synap.extension.text.SnakeCaseJson;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.synap.extension.text.SnakeCaseJson;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.synap.logs.store;
 
 import io.synap.extension.metrics.ExtensionMetrics;
-import java.util.List;
 import io.synap.extension.metrics.MetricCollector;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -102,12 +102,14 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
         problems.computeIfAbsent(problem, each -> new LongAdder()).add(lines);
     }
 
-@Override
-public void declare(Timers timers) { ai.declare(timers); }
+    @Override
+    public void declare(Timers timers) {
+        ai.declare(timers);
+    }
 
-@Override
-public void collect(MetricCollector to) {
-to.counter("logs_received_lines_total", "Lines that were accepted, by protocol.", points -> {
+    @Override
+    public void collect(MetricCollector to) {
+        to.counter("logs_received_lines_total", "Lines that were accepted, by protocol.", points -> {
             // So that the metric exists before the first line.
             points.add(0, "protocol", "http");
             received.forEach((protocol, lines) -> points.add(lines, "protocol", protocol));
@@ -126,7 +128,8 @@ to.counter("logs_received_lines_total", "Lines that were accepted, by protocol."
         to.counter("logs_processed_lines_total", "Lines that the worker has parsed and mined.", processed);
         to.counter("logs_evicted_patterns_total", "Patterns that were evicted for lack of memory.", evictedPatterns);
         to.counter("logs_checkpoints_total", "How often the worker has stored its results.", checkpoints);
-        to.counter("logs_worker_errors_total",
+        to.counter(
+                "logs_worker_errors_total",
                 "How often the worker loaded a project again after an error.",
                 workerErrors);
         to.counter("logs_indexed_records_total", "Records that were added to the search index.", indexed);
@@ -156,5 +159,5 @@ to.counter("logs_received_lines_total", "Lines that were accepted, by protocol."
             points.add(runningSources, "state", "running");
             points.add(failingSources, "state", "failing");
         });
-}
+    }
 }

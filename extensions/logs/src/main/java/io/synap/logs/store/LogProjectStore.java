@@ -1,11 +1,11 @@
 package io.synap.logs.store;
 
-import io.synap.extension.redaction.TextRedactor;
-import io.synap.extension.storage.StorageBudget;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomSettings;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.storage.StorageBudget;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Clock;
@@ -109,6 +109,8 @@ public record LogProjectStore(
         });
     }
 
-/** With the level and the patterns of the server's configuration. */
-public TextRedactor newRedactor() { return new TextRedactor(settings.redaction()); }
+    /** With the level and the patterns of the server's configuration. */
+    public TextRedactor newRedactor() {
+        return new TextRedactor(settings.redaction());
+    }
 }

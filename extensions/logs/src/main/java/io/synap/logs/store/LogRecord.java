@@ -2,9 +2,9 @@ package io.synap.logs.store;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.synap.client.room.RoomEvent;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
-import io.synap.client.room.RoomEvent;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;

@@ -1,7 +1,5 @@
 package io.synap.logs.store;
 
-import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
@@ -16,6 +14,8 @@ import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Trim;
 import io.synap.client.transport.Durability;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.synap.logs.store;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.synap.logs.parse.RawLogLine;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
+import io.synap.logs.parse.RawLogLine;
 import java.io.IOException;
 import java.time.ZoneId;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.synap.server.core.command;
 
-import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.quota.RateLimitClass;
 import io.synap.server.core.security.Permission;
 import io.synap.server.core.security.PermissionDomain;
@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 /** The commands of log analysis, which declares them itself. Immutable. */
 public final class LogCommandCatalogue {
     /** As log analysis declares them. */
-    public static final List<LogCommand> DECLARED = ExtensionRegistry.ALL.stream().flatMap(extension -> extension.commands().stream()).toList();
-
-
+    public static final List<LogCommand> DECLARED = ExtensionRegistry.ALL.stream()
+            .flatMap(extension -> extension.commands().stream())
+            .toList();
 
     static final List<CommandSpec> ALL = Stream.concat(
                     DECLARED.stream().map(LogCommandCatalogue::spec),

@@ -1,39 +1,57 @@
 package io.synap.server.core.extension;
 
-import java.util.ArrayList;
 import io.synap.extension.Extension;
 import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.StorageTrait;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import io.synap.extension.storage.ReservedNames;
 import java.util.ServiceLoader;
 import java.util.Set;
-import io.synap.extension.storage.StorageTrait;
 
 /** The declarations of all extensions. Immutable. */
 public final class ExtensionRegistry {
-public static final List<Extension> ALL = ServiceLoader.load(ExtensionProvider.class, ExtensionProvider.class.getClassLoader()).findFirst().orElseThrow().extensions();
+    public static final List<Extension> ALL = ServiceLoader.load(
+                    ExtensionProvider.class, ExtensionProvider.class.getClassLoader())
+            .findFirst()
+            .orElseThrow()
+            .extensions();
 
-private static final Map<String, Set<StorageTrait>> TRAITS = new HashMap<>();
+    private static final Map<String, Set<StorageTrait>> TRAITS = new HashMap<>();
 
-static { for (Extension extension : ALL) { TRAITS.putAll(extension.reservedNames()); } }
+    static {
+        for (Extension extension : ALL) {
+            TRAITS.putAll(extension.reservedNames());
+        }
+    }
 
-private ExtensionRegistry() {}
+    private ExtensionRegistry() {}
 
-/** The names with this trait, with their prefix and without a project. */
-public static Set<String> namesWith(StorageTrait trait) {
-Set<String> names = new HashSet<>();
-TRAITS.forEach((name, traits) -> { if (traits.contains(trait)) { names.add(ReservedNames.PREFIX + name); } });
-return Set.copyOf(names); }
+    /** The names with this trait, with their prefix and without a project. */
+    public static Set<String> namesWith(StorageTrait trait) {
+        Set<String> names = new HashSet<>();
+        TRAITS.forEach((name, traits) -> {
+            if (traits.contains(trait)) {
+                names.add(ReservedNames.PREFIX + name);
+            }
+        });
+        return Set.copyOf(names);
+    }
 
-/** Creates the counters of one server. */
-public static List<ExtensionMetrics> newMetrics() {
-List<ExtensionMetrics> metrics = new ArrayList<>();
-for (Extension extension : ALL) { metrics.addAll(extension.newMetrics()); }
-return metrics; }
+    /** Creates the counters of one server. */
+    public static List<ExtensionMetrics> newMetrics() {
+        List<ExtensionMetrics> metrics = new ArrayList<>();
+        for (Extension extension : ALL) {
+            metrics.addAll(extension.newMetrics());
+        }
+        return metrics;
+    }
 
-/** @param name without the prefix and the project */
-public static Set<StorageTrait> traitsOf(String name) { return TRAITS.getOrDefault(name, Set.of()); }
+    /** @param name without the prefix and the project */
+    public static Set<StorageTrait> traitsOf(String name) {
+        return TRAITS.getOrDefault(name, Set.of());
+    }
 }

@@ -1,14 +1,14 @@
 package io.synap.server.core.metrics;
 
-import java.util.ArrayList;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.metrics.MetricCollector;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import io.synap.extension.metrics.MetricCollector;
-import java.util.function.ObjLongConsumer;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /** Exposes the metrics that extensions declare. Thread-safe. */
 public final class ExtensionMetricSource implements MetricSource {
@@ -36,7 +36,8 @@ public final class ExtensionMetricSource implements MetricSource {
 
     private ObjLongConsumer<String> newTimer(String name, String help, String label, Set<String> values) {
         Map<String, Histogram> series = new ConcurrentHashMap<>();
-        timers.add(to -> to.histogram(name, help, points -> series.forEach((value, times) -> points.add(times, label, value))));
+        timers.add(to ->
+                to.histogram(name, help, points -> series.forEach((value, times) -> points.add(times, label, value))));
         return (value, millis) -> {
             series.keySet().retainAll(values);
             series.computeIfAbsent(value, _ -> Histogram.ofWork()).record(millis);

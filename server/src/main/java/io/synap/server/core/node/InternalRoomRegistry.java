@@ -1,8 +1,8 @@
 package io.synap.server.core.node;
 
-import io.synap.extension.storage.ReservedNames;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
+import io.synap.extension.storage.ReservedNames;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.error.ErrorCode;

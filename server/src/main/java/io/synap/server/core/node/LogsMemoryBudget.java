@@ -1,10 +1,9 @@
 package io.synap.server.core.node;
 
-import io.synap.server.core.extension.ExtensionRegistry;
-import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.storage.StorageTrait;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.StorageTrait;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -15,6 +14,7 @@ import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.LogsMemoryUsage.Entry;
 import io.synap.server.core.node.LogsMemoryUsage.Kind;

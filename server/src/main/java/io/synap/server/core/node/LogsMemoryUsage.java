@@ -1,18 +1,18 @@
 package io.synap.server.core.node;
 
-import io.synap.server.core.extension.ExtensionRegistry;
-import io.synap.extension.storage.ReservedNames;
-import java.util.Set;
-import io.synap.extension.storage.StorageTrait;
 import io.synap.engine.Shard;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.StorageTrait;
+import io.synap.server.core.extension.ExtensionRegistry;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The bytes of the rooms and queues of logs, jobs and monitoring: a scan, plus what was admitted since. Confined to their shard's lock. */
@@ -80,7 +80,15 @@ final class LogsMemoryUsage {
             String[] parts = name.split(":", -1);
             this.name = name;
             traits = ExtensionRegistry.traitsOf(parts[1]);
-if (has(StorageTrait.BACKLOG_SHARE)) { kind = Kind.BACKLOG; } else if (has(StorageTrait.JOB_SHARE)) { kind = parts.length == 2 ? Kind.JOB_LEDGER : Kind.JOB_QUEUE; } else if (has(StorageTrait.STATE_SHARE)) { kind = Kind.PATTERNS; } else { kind = isEvictable ? Kind.EVICTABLE : Kind.PINNED; }
+            if (has(StorageTrait.BACKLOG_SHARE)) {
+                kind = Kind.BACKLOG;
+            } else if (has(StorageTrait.JOB_SHARE)) {
+                kind = parts.length == 2 ? Kind.JOB_LEDGER : Kind.JOB_QUEUE;
+            } else if (has(StorageTrait.STATE_SHARE)) {
+                kind = Kind.PATTERNS;
+            } else {
+                kind = isEvictable ? Kind.EVICTABLE : Kind.PINNED;
+            }
             project = parts.length == 3 && kind != Kind.JOB_QUEUE ? parts[2] : "";
             ofProject = projects.computeIfAbsent(project, _ -> new Totals());
             if (kind == Kind.EVICTABLE) {
@@ -90,9 +98,11 @@ if (has(StorageTrait.BACKLOG_SHARE)) { kind = Kind.BACKLOG; } else if (has(Stora
             all.bytes.merge(Kind.PINNED, (long) DESCRIPTION_BYTES, Long::sum);
         }
 
-        boolean has(StorageTrait trait) { return traits.contains(trait); }
+        boolean has(StorageTrait trait) {
+            return traits.contains(trait);
+        }
 
-void add(long growth) {
+        void add(long growth) {
             long charged = has(StorageTrait.COPIED_TO_HEAP) ? HEAP_COPY_FACTOR * growth : growth;
             bytes += charged;
             all.bytes.merge(kind, charged, Long::sum);

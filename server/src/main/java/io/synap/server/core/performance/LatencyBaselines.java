@@ -1,7 +1,7 @@
 package io.synap.server.core.performance;
 
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.engine.record.SystemRecordState;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;

@@ -2,9 +2,9 @@ package io.synap.server.core.performance;
 
 import static io.synap.extension.text.HtmlBuilder.text;
 
-import io.synap.extension.text.HtmlBuilder;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.ClasspathResources;
+import io.synap.extension.text.HtmlBuilder;
 import io.synap.extension.text.Sha256;
 import java.math.BigDecimal;
 import java.math.MathContext;

@@ -1,14 +1,14 @@
 package io.synap.server.core.security;
 
-import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.storage.StorageTrait;
 import io.synap.extension.storage.ServerJobQueues;
+import io.synap.extension.storage.StorageTrait;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
+import io.synap.server.core.extension.ExtensionRegistry;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -40,7 +40,8 @@ public final class EffectivePermissions {
     private static final byte[] LOG_ROOMS = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
     /** The rooms of extensions with the secrets of webhooks and sources, and the hashes of the passwords of links. */
-    private static final byte[][] SECRET_ROOMS = ExtensionRegistry.namesWith(StorageTrait.SECRET).stream().map(name -> name.getBytes(StandardCharsets.UTF_8))
+    private static final byte[][] SECRET_ROOMS = ExtensionRegistry.namesWith(StorageTrait.SECRET).stream()
+            .map(name -> name.getBytes(StandardCharsets.UTF_8))
             .toArray(byte[][]::new);
 
     private static final byte[] JOB_QUEUES = ServerJobQueues.PREFIX.getBytes(StandardCharsets.UTF_8);

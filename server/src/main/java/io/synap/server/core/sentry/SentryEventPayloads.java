@@ -1,13 +1,13 @@
 package io.synap.server.core.sentry;
 
-import io.synap.extension.metrics.FiringAlert;
-import io.synap.extension.text.TextTruncation;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.metrics.FiringAlert;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

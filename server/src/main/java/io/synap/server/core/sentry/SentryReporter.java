@@ -1,12 +1,12 @@
 package io.synap.server.core.sentry;
 
-import io.synap.extension.metrics.FiringAlert;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.metrics.FiringAlert;
 import io.synap.extension.text.SnakeCaseJson;
 import java.io.ByteArrayOutputStream;
 import java.net.http.HttpClient;
@@ -124,7 +124,7 @@ public final class SentryReporter implements AutoCloseable {
 
     /** Sends the alerts that fire, unless a silence or the cooldown suppresses them. */
     public void alert(List<FiringAlert> alerts) {
-alerts.forEach(alert -> offer(() -> SentryEventPayloads.alert(alert)));
+        alerts.forEach(alert -> offer(() -> SentryEventPayloads.alert(alert)));
     }
 
     private void offer(Supplier<ObjectNode> event) {

@@ -1,21 +1,21 @@
 package io.synap.server.data.queue;
 
-import io.synap.server.core.extension.ExtensionRegistry;
-import io.synap.extension.storage.ReservedNames;
-import java.util.Set;
-import io.synap.extension.storage.StorageTrait;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.extension.storage.ServerJobQueues;
 import io.synap.engine.stream.EventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.ServerJobQueues;
+import io.synap.extension.storage.StorageTrait;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EventFields;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import java.lang.foreign.Arena;
 import java.util.Arrays;
+import java.util.Set;
 
 /** The internal queues: those that the server creates, for notifications, jobs and its benchmark. Stateless. */
 public final class InternalQueues {
@@ -23,7 +23,6 @@ public final class InternalQueues {
     private static final byte[] JOBS = ServerJobQueues.PREFIX.getBytes(UTF_8);
     private static final Bytes JOB_ROOM = Bytes.utf8(ServerJobQueues.ROOM);
     private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(StorageTrait.BUILT_IN_QUEUE);
-
 
     private InternalQueues() {}
 
@@ -40,7 +39,8 @@ public final class InternalQueues {
             return false;
         }
         String name = new String(queue.toArray(), UTF_8);
-        return BUILT_IN_QUEUES.contains(name) || ServerJobQueues.isWebhook(name.substring(JOBS.length), key -> eventData(access, queue, key));
+        return BUILT_IN_QUEUES.contains(name)
+                || ServerJobQueues.isWebhook(name.substring(JOBS.length), key -> eventData(access, queue, key));
     }
 
     private static String eventData(ShardAccessor access, NativeRange queue, String key) {

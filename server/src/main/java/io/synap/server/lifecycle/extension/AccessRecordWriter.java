@@ -1,16 +1,14 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.extension.http.AccessRecordSink;
-import io.synap.monitoring.ApiMonitoringService;
-import io.synap.extension.http.GeoLocation;
-import io.synap.monitoring.geo.GeoLocationParser;
-import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.command.LogCommand;
-import io.synap.monitoring.ingest.RequestIngestCommands;
-import java.util.stream.Stream;
-import java.util.function.UnaryOperator;
-import io.synap.monitoring.request.RequestBatchEncoder;
+import io.synap.extension.http.AccessRecordSink;
+import io.synap.extension.http.GeoLocation;
+import io.synap.extension.http.HttpRequestRecord;
 import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.monitoring.ApiMonitoringService;
+import io.synap.monitoring.geo.GeoLocationParser;
+import io.synap.monitoring.ingest.RequestIngestCommands;
+import io.synap.monitoring.request.RequestBatchEncoder;
 import io.synap.monitoring.request.RequestCounters;
 import java.time.Clock;
 import java.time.Duration;
@@ -22,6 +20,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,33 +60,55 @@ final class AccessRecordWriter {
         this.service = service;
         this.settings = settings;
         this.counters = counters;
-        this.options = new AccessRecordSink.Options(settings.paths(),
-// A server that exports its spans to itself would record each export.
-RequestIngestCommands.COMMANDS.stream().map(LogCommand::name).toList(), Stream.concat(GeoLocationParser.HEADERS.stream(), Stream.of(settings.geoHeader())).filter(name -> !name.isEmpty()).toList(), clock);
+        this.options = new AccessRecordSink.Options(
+                settings.paths(),
+                // A server that exports its spans to itself would record each export.
+                RequestIngestCommands.COMMANDS.stream().map(LogCommand::name).toList(),
+                Stream.concat(GeoLocationParser.HEADERS.stream(), Stream.of(settings.geoHeader()))
+                        .filter(name -> !name.isEmpty())
+                        .toList(),
+                clock);
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
+    AccessRecordSink newSink() {
+        return new LoopSink();
+    }
 
-AccessRecordSink newSink() { return new LoopSink(); }
+    private final class LoopSink implements AccessRecordSink {
+        private RequestBatchEncoder batch = new RequestBatchEncoder();
 
-private final class LoopSink implements AccessRecordSink {
-private RequestBatchEncoder batch = new RequestBatchEncoder();
+        @Override
+        public AccessRecordSink.Options options() {
+            return options;
+        }
 
-@Override
-public AccessRecordSink.Options options() { return options; }
+        @Override
+        public GeoLocation locate(UnaryOperator<String> headers) {
+            return GeoLocationParser.ofHeaders(headers, settings.geoHeader());
+        }
 
-@Override
-public GeoLocation locate(UnaryOperator<String> headers) { return GeoLocationParser.ofHeaders(headers, settings.geoHeader()); }
+        @Override
+        public boolean isEmpty() {
+            return batch.count() == 0;
+        }
 
-@Override
-public boolean isEmpty() { return batch.count() == 0; }
+        @Override
+        public void add(HttpRequestRecord record) {
+            batch.add(record);
+            if (batch.isFull()) {
+                flush();
+            }
+        }
 
-@Override
-public void add(HttpRequestRecord record) { batch.add(record); if (batch.isFull()) { flush(); } }
-
-@Override
-public void flush() { if (!isEmpty()) { submit(batch); batch = new RequestBatchEncoder(); } }
-}
+        @Override
+        public void flush() {
+            if (!isEmpty()) {
+                submit(batch);
+                batch = new RequestBatchEncoder();
+            }
+        }
+    }
 
     /** Takes a batch, or counts its records as dropped. It never waits. */
     private void submit(RequestBatchEncoder batch) {

@@ -1,31 +1,31 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.extension.http.AccessRecordSink;
-import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.client.SynapClient;
+import io.synap.engine.Shard;
 import io.synap.extension.ExtensionContext;
-import io.synap.server.core.extension.ExtensionRegistry;
-import io.synap.monitoring.request.RequestCounters;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.http.AccessRecordSink;
+import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.logs.LogAnalysis;
-import io.synap.extension.metrics.ServerMetricSource;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ExtensionReply;
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.analysis.report.AnalysisCommands;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.logs.export.share.ShareLinkCommands;
+import io.synap.logs.query.tail.LiveTailService;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.query.tail.LiveTailService;
+import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.monitoring.request.RequestCounters;
 import io.synap.monitoring.window.RequestMetricCommands;
-import io.synap.client.SynapClient;
-import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.LogsMemoryBudget;
 import io.synap.server.core.node.ReplicationRole;
@@ -63,7 +63,7 @@ public final class ExtensionHost implements AutoCloseable {
     private final DataNode node;
     private final boolean enabled;
     private final ExtensionContext dependencies;
-private final long heapBytesMax;
+    private final long heapBytesMax;
     private final Supplier<ServerMetricSource> serverMetrics;
     private final Supplier<SynapClient> clients;
     private final LogAnalysisCounters counters;
@@ -98,8 +98,8 @@ private final long heapBytesMax;
         this.node = node;
         this.enabled = enabled;
         this.dependencies = dependencies;
-this.heapBytesMax = dependencies.get(LogAnalysisSettings.class).heapBytesMax ();
-this.counters = dependencies.get(LogAnalysisCounters.class);
+        this.heapBytesMax = dependencies.get(LogAnalysisSettings.class).heapBytesMax();
+        this.counters = dependencies.get(LogAnalysisCounters.class);
         this.serverMetrics = serverMetrics;
         this.clients = clients;
         this.pools = new HandlerThreadPools(uploadsMax, heapBytesMax);
@@ -108,7 +108,7 @@ this.counters = dependencies.get(LogAnalysisCounters.class);
         counters.storedBytesMax = budget::bytesMax;
         counters.evictions = budget::evictions;
         ApiMonitorSettings monitor = dependencies.get(ApiMonitorSettings.class);
-this.accessRecords = enabled && !monitor.paths().isEmpty()
+        this.accessRecords = enabled && !monitor.paths().isEmpty()
                 ? new AccessRecordWriter(this, monitor, dependencies.get(RequestCounters.class), node.clock())
                 : null;
         changes.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
@@ -167,7 +167,9 @@ this.accessRecords = enabled && !monitor.paths().isEmpty()
                 && node.engine().shard(SHARD).isServed();
     }
 
-private boolean hasData() { return ExtensionRegistry.namesWith(StorageTrait.ACTIVATES).stream().anyMatch(this::hasRoom); }
+    private boolean hasData() {
+        return ExtensionRegistry.namesWith(StorageTrait.ACTIVATES).stream().anyMatch(this::hasRoom);
+    }
 
     private boolean hasRoom(String room) {
         NativeByteString name = new NativeByteString().set(room);
@@ -191,7 +193,7 @@ private boolean hasData() { return ExtensionRegistry.namesWith(StorageTrait.ACTI
         return present != null && started == mayRun() ? present : adjusted();
     }
 
-    private synchronized LogAnalysis adjusted() {
+    private synchronized ExtensionRuntime adjusted() {
         if (closed) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
@@ -199,7 +201,10 @@ private boolean hasData() { return ExtensionRegistry.namesWith(StorageTrait.ACTI
         if (present == null) {
             SynapClient own = clients.get();
             client = own;
-            ExtensionContext context = dependencies.copy(); context.add(own); context.add(serverMetrics.get()); present = new ExtensionRuntime(context);
+            ExtensionContext context = dependencies.copy();
+            context.add(own);
+            context.add(serverMetrics.get());
+            present = new ExtensionRuntime(context);
             runtime = present;
         }
         // Another node may have written in the meantime, so what the worker has loaded is void.
@@ -216,14 +221,17 @@ private boolean hasData() { return ExtensionRegistry.namesWith(StorageTrait.ACTI
     }
 
     /** As {@link #runtime}, for the service of log analysis. */
-public LogAnalysis analysis() { return runtime().get(LogAnalysis.class); }
+    public LogAnalysis analysis() {
+        return runtime().get(LogAnalysis.class);
+    }
 
-AuditLog audit() {
+    AuditLog audit() {
         return audit;
     }
 
     /** Null if the server does not record its own requests. */
-    public @Nullable AccessRecordSink newAccessRecordSink() { return accessRecords == null ? null : accessRecords.newSink();
+    public @Nullable AccessRecordSink newAccessRecordSink() {
+        return accessRecords == null ? null : accessRecords.newSink();
     }
 
     LiveTailService tails() {
@@ -247,8 +255,7 @@ AuditLog audit() {
     }
 
     /** Executes a command on a thread of the pools. That thread also encodes the reply. */
-    <T> CompletableFuture<T> execute(
-            LogCommand command, ExtensionRequest request, Function<ExtensionReply, T> encode) {
+    <T> CompletableFuture<T> execute(LogCommand command, ExtensionRequest request, Function<ExtensionReply, T> encode) {
         return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request)));
     }
 

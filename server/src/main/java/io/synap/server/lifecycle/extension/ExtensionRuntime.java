@@ -1,40 +1,57 @@
 package io.synap.server.lifecycle.extension;
 
-import java.util.ArrayList;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
-import io.synap.extension.command.ExtensionHandler;
-import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.extension.ExtensionService;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.LogCommand;
+import io.synap.server.core.extension.ExtensionRegistry;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import io.synap.extension.command.LogCommand;
 import java.util.Map;
 import java.util.Objects;
 
 /** The services of all extensions in one server. They stop in the reverse order of their start. Thread-safe. */
 public final class ExtensionRuntime {
-private final ExtensionContext context;
-private final List<ExtensionService> services = new ArrayList<>();
-private final Map<LogCommand, ExtensionHandler> handlers = new HashMap<>();
+    private final ExtensionContext context;
+    private final List<ExtensionService> services = new ArrayList<>();
+    private final Map<LogCommand, ExtensionHandler> handlers = new HashMap<>();
 
-/** Starts nothing. */
-ExtensionRuntime(ExtensionContext context) {
-this.context = context;
-for (Extension extension : ExtensionRegistry.ALL) {
-ExtensionService service = extension.newService(context);
-context.add(service); services.add(service); handlers.putAll(service.handlers()); } }
+    /** Starts nothing. */
+    ExtensionRuntime(ExtensionContext context) {
+        this.context = context;
+        for (Extension extension : ExtensionRegistry.ALL) {
+            ExtensionService service = extension.newService(context);
+            context.add(service);
+            services.add(service);
+            handlers.putAll(service.handlers());
+        }
+    }
 
-/** A service, or another component of the context. */
-public <T> T get(Class<T> type) { return context.get(type); }
+    /** A service, or another component of the context. */
+    public <T> T get(Class<T> type) {
+        return context.get(type);
+    }
 
-ExtensionHandler handler(LogCommand command) { return Objects.requireNonNull(handlers.get(command), command.name()); }
+    ExtensionHandler handler(LogCommand command) {
+        return Objects.requireNonNull(handlers.get(command), command.name());
+    }
 
-public synchronized void start() { services.forEach(ExtensionService::start); }
+    public synchronized void start() {
+        services.forEach(ExtensionService::start);
+    }
 
-public synchronized void stop() { services.reversed().forEach(ExtensionService::stop); }
+    public synchronized void stop() {
+        services.reversed().forEach(ExtensionService::stop);
+    }
 
-void standBy() { services.forEach(ExtensionService::standBy); }
+    void standBy() {
+        services.forEach(ExtensionService::standBy);
+    }
 
-void close() { stop(); services.reversed().forEach(ExtensionService::close); }
+    void close() {
+        stop();
+        services.reversed().forEach(ExtensionService::close);
+    }
 }

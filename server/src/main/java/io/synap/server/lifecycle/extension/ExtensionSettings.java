@@ -1,38 +1,44 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.server.config.AiConfig;
-import io.synap.extension.settings.AiSettings;
-import io.synap.logs.store.AnalysisSettings;
-import io.synap.monitoring.ApiMonitorSettings;
-import java.time.Duration;
-import io.synap.logs.store.IndexSettings;
-import io.synap.jobs.JobSettings;
-import io.synap.server.config.JobsConfig;
-import io.synap.extension.settings.LinkSettings;
-import java.util.List;
-import java.util.Locale;
-import io.synap.logs.store.LogAnalysisSettings;
-import io.synap.server.config.LogsConfig;
-import java.util.Map;
-import io.synap.server.config.MonitorConfig;
 import io.synap.alerting.notification.NotificationSettings;
-import java.util.Optional;
-import java.nio.file.Path;
-import io.synap.server.config.ReplayConfig;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.settings.AiSettings;
+import io.synap.extension.settings.LinkSettings;
+import io.synap.jobs.JobSettings;
+import io.synap.logs.store.AnalysisSettings;
+import io.synap.logs.store.IndexSettings;
+import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.logs.store.SemanticSearchSettings;
+import io.synap.monitoring.ApiMonitorSettings;
 import io.synap.monitoring.replay.ReplaySettings;
 import io.synap.monitoring.window.RollupSettings;
-import io.synap.logs.store.SemanticSearchSettings;
+import io.synap.server.config.AiConfig;
+import io.synap.server.config.JobsConfig;
+import io.synap.server.config.LogsConfig;
+import io.synap.server.config.MonitorConfig;
+import io.synap.server.config.ReplayConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.extension.redaction.TextRedactor;
 import io.synap.server.config.WindowsConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 
 /** Converts the server's configuration to the settings of the extensions. Stateless. */
 public final class ExtensionSettings {
-private ExtensionSettings() {}
+    private ExtensionSettings() {}
 
-/** @param roomsBytesMax the memory for rooms; 0 for no limit */
-public static List<Record> of(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
-return List.of(logs(all, roomsBytesMax, data), notifications(all.logs()), monitor(all.monitor()), replay(all.replay(), roomsBytesMax), jobs(all.jobs())); }
+    /** @param roomsBytesMax the memory for rooms; 0 for no limit */
+    public static List<Record> of(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
+        return List.of(
+                logs(all, roomsBytesMax, data),
+                notifications(all.logs()),
+                monitor(all.monitor()),
+                replay(all.replay(), roomsBytesMax),
+                jobs(all.jobs()));
+    }
 
     /**
      * The settings of log analysis.
@@ -48,7 +54,6 @@ return List.of(logs(all, roomsBytesMax, data), notifications(all.logs()), monito
                         Math.min(config.vectorBytesMax(), config.heapBytes() / 3),
                         config.knowledgeEntriesMax()),
                 TextRedactor.settings(config.redaction().equals("personal"), config.redactionPatterns()),
-                
                 ai(config.ai(), System.getenv()),
                 Math.min(config.memoryBytesMax(), config.heapBytes() / 8 * 5),
                 config.heapBytes(),
@@ -79,7 +84,8 @@ return List.of(logs(all, roomsBytesMax, data), notifications(all.logs()), monito
     }
 
     public static AiSettings ai(AiConfig config, Map<String, String> environment) {
-return new AiSettings(config.resolveProviders(environment),
+        return new AiSettings(
+                config.resolveProviders(environment),
                 config.defaultProviders(),
                 config.specialAddresses(),
                 Duration.ofMillis(config.timeoutMillis()),
@@ -92,16 +98,17 @@ return new AiSettings(config.resolveProviders(environment),
                 config.cacheBytesMax());
     }
 
-private static NotificationSettings notifications(LogsConfig config) { return new NotificationSettings(
-                        config.webhookHosts(),
-                        config.mailRecipients(),
-                        config.smtpHost().isPresent()); }
+    private static NotificationSettings notifications(LogsConfig config) {
+        return new NotificationSettings(
+                config.webhookHosts(),
+                config.mailRecipients(),
+                config.smtpHost().isPresent());
+    }
 
     private static ApiMonitorSettings monitor(MonitorConfig config) {
         return new ApiMonitorSettings(
                 config.paths(),
                 config.project(),
-                
                 config.geoHeader().orElse("").toLowerCase(Locale.ROOT),
                 config.geoFile().orElse(""),
                 rollups(config.windows()));
@@ -131,6 +138,7 @@ private static NotificationSettings notifications(LogsConfig config) { return ne
     }
 
     private static JobSettings jobs(JobsConfig config) {
-        return new JobSettings(config.webhookHosts(), config.waitingMax(), config.historyMax(), config.defaultsPaused());
+        return new JobSettings(
+                config.webhookHosts(), config.waitingMax(), config.historyMax(), config.defaultsPaused());
     }
 }

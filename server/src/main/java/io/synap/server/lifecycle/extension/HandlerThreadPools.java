@@ -1,9 +1,9 @@
 package io.synap.server.lifecycle.extension;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.command.StorageErrorMapper;
-import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;

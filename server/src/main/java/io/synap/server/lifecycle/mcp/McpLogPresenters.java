@@ -1,15 +1,15 @@
 package io.synap.server.lifecycle.mcp;
 
-import io.synap.server.transport.mcp.McpToolInput;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.text.ConsoleLinks;
-import io.synap.logs.assistant.context.TieredProjection;
 import io.synap.extension.redaction.TextRedactor;
-import io.synap.logs.store.LogRecord;
+import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.extension.tokenbudget.TokenBudget;
+import io.synap.logs.assistant.context.TieredProjection;
+import io.synap.logs.store.LogRecord;
+import io.synap.server.transport.mcp.McpToolInput;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,19 +1,19 @@
 package io.synap.server.lifecycle.mcp;
 
-import io.synap.server.transport.mcp.McpToolCatalogue;
 import static io.synap.server.transport.mcp.McpTool.Hint.IDEMPOTENT;
 import static io.synap.server.transport.mcp.McpTool.Hint.OPEN_WORLD;
 
-import io.synap.server.transport.mcp.McpResource;
-import io.synap.server.transport.mcp.McpTool;
-import io.synap.server.transport.mcp.McpToolInput;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
-import io.synap.logs.query.logql.QuantityParser;
 import io.synap.logs.assistant.ticket.Ticket;
+import io.synap.logs.query.logql.QuantityParser;
+import io.synap.server.transport.mcp.McpResource;
+import io.synap.server.transport.mcp.McpTool;
+import io.synap.server.transport.mcp.McpToolCatalogue;
+import io.synap.server.transport.mcp.McpToolInput;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -99,9 +99,9 @@ public final class McpLogTools {
             new McpResource("synap://logs/{project}/tickets/{id}", "ticket", "A ticket with its evidence.", TICKET));
 
     /** All tools of the server. */
-public static final McpToolCatalogue CATALOGUE = new McpToolCatalogue(ALL, RESOURCES).withDataTools();
+    public static final McpToolCatalogue CATALOGUE = new McpToolCatalogue(ALL, RESOURCES).withDataTools();
 
-private McpLogTools() {}
+    private McpLogTools() {}
 
     private static McpTool analyze() {
         return selecting(project(

@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle.network;
 
-import io.synap.extension.http.AllowedHosts;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.http.OutboundTransport.Receiver;
 import io.synap.logs.ingest.source.LogSourceNetwork.Response;
 import io.vertx.core.Vertx;

@@ -2,9 +2,9 @@ package io.synap.server.transport.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.value.NativeByteString;

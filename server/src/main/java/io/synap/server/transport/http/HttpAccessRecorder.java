@@ -1,10 +1,10 @@
 package io.synap.server.transport.http;
 
 import io.synap.extension.http.AccessRecordSink;
-import io.synap.extension.text.TextTruncation;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.http.Traceparent;
+import io.synap.extension.text.TextTruncation;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.tracing.RequestSpan;
@@ -33,8 +33,7 @@ final class HttpAccessRecorder {
     /** Those that name a country. */
     private final List<CharSequence> geoHeaders;
 
-private final List<CommandSpec> unrecorded;
-
+    private final List<CommandSpec> unrecorded;
 
     // One moment on both clocks, so that a request needs no further reading of them.
     private long baseMillis;
@@ -43,15 +42,15 @@ private final List<CommandSpec> unrecorded;
     HttpAccessRecorder(AccessRecordSink records) {
         this.records = records;
         AccessRecordSink.Options options = records.options();
-unrecorded = options.excludedCommands().stream().map(CommandCatalogue::get).toList();
+        unrecorded =
+                options.excludedCommands().stream().map(CommandCatalogue::get).toList();
         paths = Set.copyOf(options.paths());
         prefixes = paths.stream()
                 .filter(each -> each.endsWith("*"))
                 .map(each -> each.substring(0, each.length() - 1))
                 .toList();
-        geoHeaders = options.geoHeaders().stream()
-                .map(HttpHeaders::createOptimized)
-                .toList();
+        geoHeaders =
+                options.geoHeaders().stream().map(HttpHeaders::createOptimized).toList();
     }
 
     void done(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
@@ -66,7 +65,6 @@ unrecorded = options.excludedCommands().stream().map(CommandCatalogue::get).toLi
             baseNanos = System.nanoTime();
         }
         records.add(record(exchange, nanos, requestBytes, responseBytes));
-        
     }
 
     private HttpRequestRecord record(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
@@ -104,7 +102,9 @@ unrecorded = options.excludedCommands().stream().map(CommandCatalogue::get).toLi
                 exchange.connection.sender() == null ? GeoLocation.NONE : place(request));
     }
 
-void flush() { records.flush(); }
+    void flush() {
+        records.flush();
+    }
 
     /** For a request that is forwarded and has not come from a trusted proxy: the leader trusts this member. */
     void removeGeoHeaders(MultiMap headers) {

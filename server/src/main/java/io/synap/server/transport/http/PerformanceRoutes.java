@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.core.performance.PerformanceHtmlReport;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.PerformanceCommandCatalogue;
+import io.synap.server.core.performance.PerformanceHtmlReport;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.value.JsonObjectReader;
 import java.nio.charset.StandardCharsets;

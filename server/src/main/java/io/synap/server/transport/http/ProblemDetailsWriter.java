@@ -1,9 +1,9 @@
 package io.synap.server.transport.http;
 
 import io.synap.extension.Extension;
-import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.JsonResultEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
@@ -45,17 +45,25 @@ final class ProblemDetailsWriter {
         addHeaders(exchange, code);
     }
 
-/** Returns false if no extension has its own form for this error. */
-private static boolean writeForExtension(HttpServerExchange exchange, HttpRoute route, ErrorCode code, String detail) {
-boolean isPage = route.isPublic() && HttpResponseWriter.isShown(exchange);
-for (Extension extension : ExtensionRegistry.ALL) {
-Extension.ErrorBody body = extension.errorBody(route.command(), code, detail, isPage);
-if (body != null) {
-boolean isHtml = !body.contentSecurityPolicy().isEmpty();
-exchange.contentType(isHtml ? "text/html; charset=utf-8" : "text/plain; charset=utf-8").out().raw(body.text().getBytes(StandardCharsets.UTF_8));
-if (isHtml) { exchange.replyHeader(HeaderNames.CONTENT_POLICY, body.contentSecurityPolicy()); }
-return true; } }
-return false; }
+    /** Returns false if no extension has its own form for this error. */
+    private static boolean writeForExtension(
+            HttpServerExchange exchange, HttpRoute route, ErrorCode code, String detail) {
+        boolean isPage = route.isPublic() && HttpResponseWriter.isShown(exchange);
+        for (Extension extension : ExtensionRegistry.ALL) {
+            Extension.ErrorBody body = extension.errorBody(route.command(), code, detail, isPage);
+            if (body != null) {
+                boolean isHtml = !body.contentSecurityPolicy().isEmpty();
+                exchange.contentType(isHtml ? "text/html; charset=utf-8" : "text/plain; charset=utf-8")
+                        .out()
+                        .raw(body.text().getBytes(StandardCharsets.UTF_8));
+                if (isHtml) {
+                    exchange.replyHeader(HeaderNames.CONTENT_POLICY, body.contentSecurityPolicy());
+                }
+                return true;
+            }
+        }
+        return false;
+    }
 
     private static void writeMembers(JsonResultEncoder out, ErrorCode code, String detail, String requestId) {
         out.name("type")

@@ -114,7 +114,8 @@ public final class McpRoutes implements SubscriptionTransport {
     }
 
     private ObjectNode answer(JsonRpcRequest request, Predicate<McpTool> usable) {
-        Stream<McpResource> resources = settings.catalogue().get().resources().stream().filter(each -> usable.test(each.tool()));
+        Stream<McpResource> resources =
+                settings.catalogue().get().resources().stream().filter(each -> usable.test(each.tool()));
         return switch (request.method()) {
             case "server/discover" ->
                 request.cacheable(
@@ -123,7 +124,9 @@ public final class McpRoutes implements SubscriptionTransport {
                 list(
                         request,
                         "tools",
-                        settings.catalogue().get().tools().stream().filter(usable).map(McpTool::definition));
+                        settings.catalogue().get().tools().stream()
+                                .filter(usable)
+                                .map(McpTool::definition));
             case "resources/list" ->
                 list(
                         request,

@@ -1,7 +1,7 @@
 package io.synap.server.transport.mcp;
 
-import java.util.function.Supplier;
 import io.synap.extension.redaction.RedactionSettings;
+import java.util.function.Supplier;
 
 /**
  * What the tools need of the server's configuration. Immutable.
@@ -9,4 +9,5 @@ import io.synap.extension.redaction.RedactionSettings;
  * @param publicUrl the start of links, without a slash at its end; empty for the address of each request
  * @param catalogue is not called before the first request, so that the start does not load the tools
  */
-public record McpSettings(boolean logsEnabled, String publicUrl, RedactionSettings redaction, Supplier<McpToolCatalogue> catalogue) {}
+public record McpSettings(
+        boolean logsEnabled, String publicUrl, RedactionSettings redaction, Supplier<McpToolCatalogue> catalogue) {}

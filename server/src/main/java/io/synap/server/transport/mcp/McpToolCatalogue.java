@@ -5,6 +5,11 @@ import java.util.stream.Stream;
 
 /** Tools and resources, in the order of their lists. Immutable. */
 public record McpToolCatalogue(List<McpTool> tools, List<McpResource> resources) {
-/** These, followed by the tools for the server's data. */
-public McpToolCatalogue withDataTools() { return new McpToolCatalogue(Stream.concat(tools.stream(), McpDataTools.ALL.stream()).toList(), Stream.concat(resources.stream(), McpDataTools.RESOURCES.stream()).toList()); }
+    /** These, followed by the tools for the server's data. */
+    public McpToolCatalogue withDataTools() {
+        return new McpToolCatalogue(
+                Stream.concat(tools.stream(), McpDataTools.ALL.stream()).toList(),
+                Stream.concat(resources.stream(), McpDataTools.RESOURCES.stream())
+                        .toList());
+    }
 }

@@ -1,8 +1,8 @@
 package io.synap.server.transport.mcp;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.redaction.RedactionSettings;
+import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.extension.tokenbudget.TokenBudget;
 import java.util.List;

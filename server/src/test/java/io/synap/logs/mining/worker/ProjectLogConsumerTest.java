@@ -1,20 +1,11 @@
 package io.synap.logs.mining.worker;
 
-import io.synap.extension.storage.ReservedNames;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.LogRecord;
-import io.synap.logs.store.LogSourceProgress;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.logs.store.RawLineBatch;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.WorkerControlEvent;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.error.ClientFault;
@@ -25,6 +16,15 @@ import io.synap.client.room.RoomSettings;
 import io.synap.client.transport.Call;
 import io.synap.client.transport.Feed;
 import io.synap.client.transport.Transport;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.LogSourceProgress;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.RawLineBatch;
+import io.synap.logs.store.WorkerControlEvent;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;

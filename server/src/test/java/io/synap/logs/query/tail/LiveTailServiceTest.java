@@ -2,9 +2,9 @@ package io.synap.logs.query.tail;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;

@@ -3,8 +3,8 @@ package io.synap.server.client.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.synap.server.extension.logs.FakeAiProvider;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.logs.FakeAiProvider;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

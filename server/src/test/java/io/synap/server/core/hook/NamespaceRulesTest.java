@@ -1,5 +1,16 @@
 package io.synap.server.core.hook;
 
+import static io.synap.server.core.hook.HookServerFixture.BACKEND;
+import static io.synap.server.core.hook.HookServerFixture.SERVER;
+import static io.synap.server.core.hook.HookServerFixture.admin;
+import static io.synap.server.core.hook.HookServerFixture.code;
+import static io.synap.server.core.hook.HookServerFixture.events;
+import static io.synap.server.core.hook.HookServerFixture.room;
+import static io.synap.server.core.hook.HookServerFixture.send;
+import static io.synap.server.core.hook.HookServerFixture.socket;
+import static io.synap.server.core.hook.HookServerFixture.token;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
@@ -14,16 +25,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import static io.synap.server.core.hook.HookServerFixture.BACKEND;
-import static io.synap.server.core.hook.HookServerFixture.SERVER;
-import static io.synap.server.core.hook.HookServerFixture.admin;
-import static io.synap.server.core.hook.HookServerFixture.code;
-import static io.synap.server.core.hook.HookServerFixture.events;
-import static io.synap.server.core.hook.HookServerFixture.room;
-import static io.synap.server.core.hook.HookServerFixture.send;
-import static io.synap.server.core.hook.HookServerFixture.socket;
-import static io.synap.server.core.hook.HookServerFixture.token;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** The subscribe and publish hooks, and the other rules of the namespaces in {@link FakeHookBackend#settings}. */
 @Timeout(60)

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.metrics.ServerMetricSource.Metric;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.extension.metrics.ServerMetricSource.Metric;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.MemoryBudget;

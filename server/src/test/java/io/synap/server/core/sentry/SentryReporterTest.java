@@ -60,7 +60,8 @@ class SentryReporterTest {
         AlertTransition change = new AlertTransition(
                 status, new TreeMap<>(Map.of("user", "ann")), 93, "the disk is 93 % full …", "", 0, suppressed);
         AlertOrigin rule = new AlertOrigin("ops", "server", "server", "critical", new TreeMap<>(), List.of(), 0, 0);
-        sentry.alert(AlertTransitionBatch.of(0, rule, Collections.nCopies(count, change), 0).firing());
+        sentry.alert(AlertTransitionBatch.of(0, rule, Collections.nCopies(count, change), 0)
+                .firing());
     }
 
     private void await(String outcome, long count) {

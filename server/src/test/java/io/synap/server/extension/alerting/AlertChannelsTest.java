@@ -1,6 +1,5 @@
 package io.synap.server.extension.alerting;
 
-import io.synap.alerting.notification.AlertCounters;
 import static io.synap.server.extension.alerting.AlertFixture.CLOCK;
 import static io.synap.server.extension.alerting.AlertFixture.SERVER;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -11,8 +10,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.extension.text.SnakeCaseJson;
+import io.synap.alerting.notification.AlertCounters;
 import io.synap.client.room.RoomInfo;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.vertx.core.Vertx;

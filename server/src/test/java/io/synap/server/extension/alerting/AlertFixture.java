@@ -1,18 +1,18 @@
 package io.synap.server.extension.alerting;
 
-import io.synap.alerting.rule.AlertService;
-import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.WorkerControlEvent;
+import io.synap.alerting.rule.AlertService;
 import io.synap.client.room.From;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.WorkerControlEvent;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
+import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;

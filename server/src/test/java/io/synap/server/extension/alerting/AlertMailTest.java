@@ -2,12 +2,12 @@ package io.synap.server.extension.alerting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
-import io.synap.server.extension.logs.ShipperProgramsTest;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.logs.ShipperProgramsTest;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -1,20 +1,20 @@
 package io.synap.server.extension.alerting;
 
-import io.synap.alerting.rule.AlertService;
 import static io.synap.server.extension.alerting.AlertFixture.CLOCK;
 import static io.synap.server.extension.alerting.AlertFixture.SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
-import io.synap.server.extension.logs.SearchFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.text.SnakeCaseJson;
+import io.synap.alerting.rule.AlertService;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Overflow;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.logs.SearchFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

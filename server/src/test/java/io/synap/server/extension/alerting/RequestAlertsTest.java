@@ -1,12 +1,12 @@
 package io.synap.server.extension.alerting;
 
-import io.synap.alerting.rule.AlertService;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.monitoring.ApiTrafficFixture;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.rule.AlertService;
 import io.synap.logs.store.MetadataStore;
+import io.synap.server.extension.monitoring.ApiTrafficFixture;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

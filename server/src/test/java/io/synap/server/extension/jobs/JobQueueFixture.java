@@ -1,10 +1,10 @@
 package io.synap.server.extension.jobs;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -3,19 +3,21 @@ package io.synap.server.extension.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.jobs.JobService;
-import io.synap.extension.http.OutboundTransport;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
 import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.PurgeScope;
 import io.synap.client.queue.QueueSettings;
+import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.jobs.JobCounters;
+import io.synap.jobs.JobService;
+import io.synap.jobs.JobSettings;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -255,6 +257,8 @@ class JobsTest {
         JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
         JobService own = new JobService(
                 SERVER.store(),
+                SERVER.component(JobSettings.class),
+                SERVER.component(JobCounters.class),
                 outboundTransport,
                 (_, _, _, _, _) -> {},
                 new JobService.Parts(Map::of, (_, _) -> false));

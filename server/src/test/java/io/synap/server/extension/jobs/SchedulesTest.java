@@ -1,19 +1,19 @@
 package io.synap.server.extension.jobs;
 
-import io.synap.jobs.JobCounters;
-import io.synap.jobs.JobSettings;
-import io.synap.extension.storage.ServerJobQueues;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.jobs.JobService;
+import io.synap.client.queue.PurgeScope;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.storage.ServerJobQueues;
+import io.synap.jobs.JobCounters;
+import io.synap.jobs.JobService;
+import io.synap.jobs.JobSettings;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.client.queue.PurgeScope;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -135,7 +135,10 @@ class SchedulesTest {
                         store.settings(),
                         store.capacity(),
                         new LogAnalysisCounters(),
-                        holding.withZone(ZoneOffset.UTC)), SERVER.component(JobSettings.class), new JobCounters(), NOWHERE,
+                        holding.withZone(ZoneOffset.UTC)),
+                SERVER.component(JobSettings.class),
+                new JobCounters(),
+                NOWHERE,
                 (_, _, _, _, _) -> {},
                 new JobService.Parts(Map::of, (_, _) -> false));
         deposed.start();
@@ -250,7 +253,8 @@ class SchedulesTest {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture idle = LogServerFixture.start(clock, "jobs.defaults_paused=false")) {
             assertThat(idle.get("/api/v1/jobs/schedules").ok().path("data")).hasSize(3);
-            assertThat(idle.client().rooms().blocking().list(ServerJobQueues.ROOM)).isEmpty();
+            assertThat(idle.client().rooms().blocking().list(ServerJobQueues.ROOM))
+                    .isEmpty();
             assertThat(idle.client().queues().blocking().list().toString()).doesNotContain("jobs");
 
             idle.post(

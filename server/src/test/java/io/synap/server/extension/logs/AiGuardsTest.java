@@ -1,19 +1,19 @@
 package io.synap.server.extension.logs;
 
-import io.synap.server.core.metrics.ExtensionMetricSource;
-import io.synap.server.lifecycle.extension.ExtensionSettings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.extension.LogServerFixture;
-import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.SteppedClock;
+import io.synap.server.core.metrics.ExtensionMetricSource;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.lifecycle.extension.ExtensionSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;

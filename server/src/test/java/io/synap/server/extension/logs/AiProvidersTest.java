@@ -4,13 +4,13 @@ import static io.synap.server.extension.logs.FakeAiProvider.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.logs.FakeAiProvider.Call;
 import io.synap.server.extension.logs.FakeAiProvider.Model;
 import io.synap.server.extension.logs.FakeAiProvider.Script;

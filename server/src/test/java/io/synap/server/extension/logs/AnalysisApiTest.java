@@ -1,19 +1,19 @@
 package io.synap.server.extension.logs;
 
-import io.synap.extension.storage.ReservedNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.Trim;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.duration.BottleneckDetector;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.room.BlockingRooms;
-import io.synap.client.room.NewEvent;
-import io.synap.client.room.Trim;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

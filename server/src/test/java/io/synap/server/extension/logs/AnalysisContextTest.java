@@ -4,8 +4,8 @@ import static io.synap.server.extension.logs.LargeProjectFixtures.column;
 import static io.synap.server.extension.logs.LargeProjectFixtures.pages;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.extension.LogServerFixture;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package io.synap.server.extension.logs;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Instant;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;

@@ -2,12 +2,12 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

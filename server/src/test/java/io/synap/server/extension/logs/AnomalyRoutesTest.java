@@ -2,13 +2,13 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.logs.analysis.anomaly.AnomalyFinding;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.analysis.anomaly.RecentAnomalyDetector;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

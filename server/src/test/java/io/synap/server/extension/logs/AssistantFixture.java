@@ -1,9 +1,9 @@
 package io.synap.server.extension.logs;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.LogServerFixture;
 import java.util.Map;
 import java.util.stream.Stream;
 

@@ -3,10 +3,10 @@ package io.synap.server.extension.logs;
 import static io.synap.server.extension.logs.AssistantFixture.said;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.tokenbudget.LlmTokenEstimator;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

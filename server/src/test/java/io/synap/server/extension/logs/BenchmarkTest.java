@@ -2,11 +2,11 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.store.MetadataStore;
 import io.synap.client.SynapClient;
+import io.synap.logs.store.MetadataStore;
+import io.synap.server.extension.LogServerFixture;
 import java.nio.file.Path;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;

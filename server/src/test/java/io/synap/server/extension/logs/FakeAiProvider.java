@@ -2,9 +2,9 @@ package io.synap.server.extension.logs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.LogServerFixture;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

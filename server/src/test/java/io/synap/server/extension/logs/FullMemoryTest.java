@@ -1,18 +1,18 @@
 package io.synap.server.extension.logs;
 
-import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
-import io.synap.server.extension.LogsBudgetTest;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.jobs.JobService;
-import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.extension.storage.StorageBudget;
+import io.synap.jobs.JobService;
 import io.synap.logs.mining.worker.LogMiningWorker;
+import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.LogsBudgetTest;
 import io.synap.server.lifecycle.TestServer;
+import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

@@ -2,11 +2,11 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.synap.server.extension.logs;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogServerFixture.Answer;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.index.IndexSearch;
 import io.synap.logs.query.index.SearchCriteria;
-import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

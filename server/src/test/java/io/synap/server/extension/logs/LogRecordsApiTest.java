@@ -2,8 +2,8 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.extension.LogServerFixture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

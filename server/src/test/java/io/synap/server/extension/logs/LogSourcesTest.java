@@ -4,15 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.synap.server.extension.LogServerFixture;
 import com.sun.net.httpserver.HttpServer;
+import io.synap.client.room.From;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.client.room.From;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
+import io.synap.server.extension.LogServerFixture;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;

@@ -2,9 +2,9 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import io.synap.server.Eventually;
 import io.synap.server.SynapMain;
+import io.synap.server.extension.LogServerFixture;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

@@ -3,10 +3,10 @@ package io.synap.server.extension.logs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.net.URLEncoder;
 import java.util.List;
 import java.util.Map;

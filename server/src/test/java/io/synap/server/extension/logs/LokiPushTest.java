@@ -8,7 +8,6 @@ import static io.synap.server.extension.logs.ShipperFixture.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
@@ -20,6 +19,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.compression.Snappy;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogServerFixture.Answer;
 import java.io.IOException;
 import java.util.HexFormat;

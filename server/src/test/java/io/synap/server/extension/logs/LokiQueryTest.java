@@ -5,9 +5,9 @@ import static io.synap.server.extension.logs.LokiFixture.form;
 import static io.synap.server.extension.logs.LokiFixture.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -6,9 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.room.Trim;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectRooms;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;

@@ -7,12 +7,12 @@ import static io.synap.server.extension.logs.ShipperFixture.path;
 import static io.synap.server.extension.logs.ShipperFixture.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.parse.LogLineReader;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
+import io.synap.logs.parse.LogLineReader;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

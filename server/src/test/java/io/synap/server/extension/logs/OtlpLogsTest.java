@@ -5,7 +5,6 @@ import static io.synap.server.extension.logs.ShipperFixture.path;
 import static io.synap.server.extension.logs.ShipperFixture.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.UnknownFieldSet;
 import io.opentelemetry.api.common.AttributeKey;
@@ -22,6 +21,7 @@ import io.opentelemetry.exporter.otlp.http.logs.OtlpHttpLogRecordExporter;
 import io.opentelemetry.sdk.logs.SdkLoggerProvider;
 import io.opentelemetry.sdk.logs.export.BatchLogRecordProcessor;
 import io.opentelemetry.sdk.resources.Resource;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogServerFixture.Answer;
 import java.io.IOException;
 import java.time.Instant;

@@ -2,11 +2,11 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

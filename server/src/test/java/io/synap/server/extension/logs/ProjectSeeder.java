@@ -2,17 +2,17 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.ingest.LogIngester;
-import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.ingest.LogIngester;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,16 +1,16 @@
 package io.synap.server.extension.logs;
 
-import io.synap.extension.storage.ReservedNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.room.RoomSettings;
+import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.RawLineBatch;
-import io.synap.client.room.RoomInfo;
-import io.synap.client.room.RoomSettings;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.List;

@@ -6,9 +6,9 @@ import static io.synap.server.extension.logs.PromptInjectionCorpus.ORDER;
 import static io.synap.server.extension.logs.PromptInjectionCorpus.SECRET;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -2,12 +2,12 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.Trim;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.room.Trim;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

@@ -2,8 +2,8 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.extension.LogServerFixture;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;

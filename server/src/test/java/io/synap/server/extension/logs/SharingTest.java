@@ -5,12 +5,12 @@ import static io.synap.server.extension.logs.ShareLinkFixture.SHOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.store.MetadataStore;
 import io.synap.client.room.From;
+import io.synap.logs.store.MetadataStore;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogServerFixture.Answer;
 import io.synap.server.extension.logs.ShareLinkFixture.Link;
 import java.io.IOException;

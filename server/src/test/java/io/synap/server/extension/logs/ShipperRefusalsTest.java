@@ -5,8 +5,8 @@ import static io.synap.server.extension.logs.ShipperFixture.path;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import io.synap.client.codec.Codec;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogServerFixture.Answer;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,11 +2,11 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.room.NewEvent;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.extension.LogServerFixture;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

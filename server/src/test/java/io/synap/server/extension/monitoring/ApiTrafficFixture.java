@@ -1,13 +1,13 @@
 package io.synap.server.extension.monitoring;
 
-import io.synap.monitoring.ApiMonitoringService;
-import io.synap.server.extension.LogServerFixture;
-import io.synap.server.extension.alerting.AlertFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
+import io.synap.monitoring.ApiMonitoringService;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.monitoring.window.RequestRollupWorker;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.alerting.AlertFixture;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -1,17 +1,17 @@
 package io.synap.server.extension.monitoring;
 
-import io.synap.monitoring.ApiMonitoringService;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.monitoring.replay.RequestSnapshotStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.From;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.monitoring.ApiMonitoringService;
+import io.synap.monitoring.replay.RequestSnapshotStore;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -118,8 +118,10 @@ class ReplayTest {
                 .contains("'user':'ann'", "'version':'1.2'", "'stage':'prod'", "'country':'DE'", "'request_id':'r1'")
                 .contains("'duration_ms':12.5", "'accept':'*/*'", "'/body/password'", "'/query/token'");
         assertThat(stored("{logs}:snapshots:" + project)).contains("/login").doesNotContain("Zq81");
-        RequestSnapshotStore snapshots =
-                TestServer.logs(lab.server.server()).runtime().get(ApiMonitoringService.class).snapshots();
+        RequestSnapshotStore snapshots = TestServer.logs(lab.server.server())
+                .runtime()
+                .get(ApiMonitoringService.class)
+                .snapshots();
         assertThat(snapshots.find(project, "c1", Set.of(), 9))
                 .isEqualTo(snapshots.find(project, "", Set.of("r1"), 9))
                 .extracting(found -> found.get("id").asText())

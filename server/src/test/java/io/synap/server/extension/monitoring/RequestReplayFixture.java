@@ -2,11 +2,11 @@ package io.synap.server.extension.monitoring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.server.core.account.SteppedClock;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

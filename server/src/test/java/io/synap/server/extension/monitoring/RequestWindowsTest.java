@@ -1,8 +1,5 @@
 package io.synap.server.extension.monitoring;
 
-import io.synap.monitoring.ApiMonitorSettings;
-import io.synap.extension.storage.ReservedNames;
-import io.synap.monitoring.window.RollupCounters;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.DAY;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.HOUR;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.MINUTE;
@@ -12,19 +9,22 @@ import static io.synap.server.extension.monitoring.ApiTrafficFixture.request;
 import static io.synap.server.extension.monitoring.ApiTrafficFixture.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
-import io.synap.server.extension.alerting.AlertFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.http.HttpRequestRecord;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.monitoring.window.EndpointMetricsRow;
-import io.synap.monitoring.window.RequestMetricFeed;
-import io.synap.monitoring.window.RequestRollupWorker;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.Trim;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.monitoring.window.EndpointMetricsRow;
+import io.synap.monitoring.window.RequestMetricFeed;
+import io.synap.monitoring.window.RequestRollupWorker;
+import io.synap.monitoring.window.RollupCounters;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.alerting.AlertFixture;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -240,7 +240,10 @@ class RequestWindowsTest {
     /** Two consumers without a common lock are what a change of the leader can cause. */
     @Test
     void severalConsumersCountEachRecordOnce() throws Exception {
-        RequestRollupWorker other = new RequestRollupWorker(SERVER.store(), SERVER.component(ApiMonitorSettings.class).windows(), SERVER.component(RollupCounters.class));
+        RequestRollupWorker other = new RequestRollupWorker(
+                SERVER.store(),
+                SERVER.component(ApiMonitorSettings.class).windows(),
+                SERVER.component(RollupCounters.class));
         other.start();
         try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
             for (int round = 0; round < 40; round++) {

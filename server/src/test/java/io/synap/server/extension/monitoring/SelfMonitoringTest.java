@@ -3,13 +3,12 @@ package io.synap.server.extension.monitoring;
 import static io.synap.server.Eventually.untilAskingRarely;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.http.HttpRequestRecord;
-import io.synap.monitoring.request.RequestBatchEncoder;
 import io.synap.monitoring.request.RequestCounters;
+import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.lifecycle.extension.AccessRecordWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -104,14 +103,13 @@ class SelfMonitoringTest {
     @Tag("ci")
     void requestsAreDroppedAndCountedWhileTheyCannotBeStored() {
         try (LogServerFixture server = LogServerFixture.start("monitor.paths=[/health]")) {
-            AccessRecordWriter edge =
-                    Objects.requireNonNull(TestServer.logs(server.server()).accessRecords());
+            AccessRecordSink edge =
+                    Objects.requireNonNull(TestServer.logs(server.server()).newAccessRecordSink());
             RequestCounters counters = server.component(RequestCounters.class);
             server.store().catalogue().exclusively(() -> {
                 for (int i = 0; i < 200; i++) {
-                    RequestBatchEncoder batch = new RequestBatchEncoder();
-                    batch.add(HttpRequestRecord.of(System.currentTimeMillis(), "GET", "/health", 200, 1));
-                    edge.submit(batch);
+                    edge.add(HttpRequestRecord.of(System.currentTimeMillis(), "GET", "/health", 200, 1));
+                    edge.flush();
                 }
                 return true;
             });

@@ -2,13 +2,13 @@ package io.synap.server.extension.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.Trim;
+import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

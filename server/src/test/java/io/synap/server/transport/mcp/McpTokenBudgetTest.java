@@ -3,12 +3,12 @@ package io.synap.server.transport.mcp;
 import static io.synap.server.extension.logs.LargeProjectFixtures.TEXTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.lifecycle.mcp.McpLogTools;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.server.extension.logs.LargeProjectFixtures;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.logs.LargeProjectFixtures;
 import io.synap.server.extension.logs.ReferenceTokenizers;
+import io.synap.server.lifecycle.mcp.McpLogTools;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

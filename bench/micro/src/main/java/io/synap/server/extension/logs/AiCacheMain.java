@@ -1,8 +1,8 @@
 package io.synap.server.extension.logs;
 
-import io.synap.server.extension.LogServerFixture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.synap.server.extension.logs;
 
-import io.synap.server.extension.LogServerFixture;
 import io.synap.server.TempDirectories;
+import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 
 /** Measures requests over HTTP to a project with 100,000 analyses, with persistence. */

@@ -2,10 +2,10 @@ package io.synap.server.extension.logs;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.LogCommand;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.StubLogCommand;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ExtensionReply;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;

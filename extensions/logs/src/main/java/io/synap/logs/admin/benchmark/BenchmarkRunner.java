@@ -1,8 +1,8 @@
 package io.synap.logs.admin.benchmark;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;

@@ -1,7 +1,5 @@
 package io.synap.logs.admin.benchmark;
 
-import io.synap.extension.storage.ReservedNames;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
 import io.synap.client.kv.BlockingKv;
@@ -17,6 +15,8 @@ import io.synap.client.room.RoomSettings;
 import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;

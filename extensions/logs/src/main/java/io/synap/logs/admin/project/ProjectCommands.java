@@ -1,23 +1,21 @@
 package io.synap.logs.admin.project;
 
-import java.util.function.Consumer;
-import java.util.concurrent.CopyOnWriteArrayList;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
+import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.ingest.source.LogSourceSupervisor;
+import io.synap.logs.ingest.upload.FileUploadCommands;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.ingest.upload.FileUploadCommands;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
-import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.text.Normalizer;
@@ -28,6 +26,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Creates, lists, changes and deletes projects. Thread-safe. */
@@ -103,17 +103,17 @@ public final class ProjectCommands {
     private final FileUploadCommands files;
     private final List<Consumer<String>> removalListeners = new CopyOnWriteArrayList<>();
 
-    public ProjectCommands(
-            LogProjectStore store,
-            LogSourceSupervisor sources,
-            FileUploadCommands files) {
+    public ProjectCommands(LogProjectStore store, LogSourceSupervisor sources, FileUploadCommands files) {
         this.store = store;
         this.catalogue = store.catalogue();
         this.sources = sources;
-        this.files = files; }
+        this.files = files;
+    }
 
-/** The listener gets the id of each project that is being removed, and removes its own data of that project. */
-public void onRemoval(Consumer<String> listener) { removalListeners.add(listener); }
+    /** The listener gets the id of each project that is being removed, and removes its own data of that project. */
+    public void onRemoval(Consumer<String> listener) {
+        removalListeners.add(listener);
+    }
 
     public Map<LogCommand, ExtensionHandler> handlers() {
         return Map.ofEntries(

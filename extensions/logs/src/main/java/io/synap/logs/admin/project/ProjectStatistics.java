@@ -2,14 +2,14 @@ package io.synap.logs.admin.project;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.ProjectCheckpoint;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
-import io.synap.client.room.RoomInfo;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.synap.logs.analysis.anomaly;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;

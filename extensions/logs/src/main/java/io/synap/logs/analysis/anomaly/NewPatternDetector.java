@@ -2,9 +2,9 @@ package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
-import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.parse.LogEntryLevel;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.mining.pattern.PatternActivity;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;

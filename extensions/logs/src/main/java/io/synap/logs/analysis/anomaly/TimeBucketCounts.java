@@ -1,8 +1,8 @@
 package io.synap.logs.analysis.anomaly;
 
-import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.Comparator;
 import java.util.HashMap;

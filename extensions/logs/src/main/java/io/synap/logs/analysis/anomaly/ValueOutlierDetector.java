@@ -1,11 +1,11 @@
 package io.synap.logs.analysis.anomaly;
 
+import io.synap.extension.redaction.RedactionSettings;
+import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
 import io.synap.logs.mining.pattern.NumericVariableValue;
 import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.extension.redaction.TextRedactor;
-import io.synap.extension.redaction.RedactionSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.synap.logs.analysis.classify;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.mining.pattern.SampledPattern;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.SnakeCaseJson;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,5 @@
 package io.synap.logs.analysis.classify;
 
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
@@ -10,6 +7,9 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.transport.Durability;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

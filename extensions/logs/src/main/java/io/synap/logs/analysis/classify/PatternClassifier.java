@@ -2,8 +2,8 @@ package io.synap.logs.analysis.classify;
 
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.classify.PatternClassification.Evidence;
-import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -84,8 +84,8 @@ final class RuleFileParser {
             return new Composer(new ParserImpl(new StreamReader(yaml), options), new Resolver(), options)
                     .getSingleNode();
         } catch (MarkedYAMLException malformed) {
-            throw ExtensionRequest.invalid("line "
-                    + (malformed.getProblemMark().getLine() + 1) + ": malformed YAML: " + malformed.getProblem());
+            throw ExtensionRequest.invalid("line " + (malformed.getProblemMark().getLine() + 1) + ": malformed YAML: "
+                    + malformed.getProblem());
         } catch (YAMLException malformed) {
             throw ExtensionRequest.invalid("malformed YAML: " + malformed.getMessage());
         }

@@ -1,19 +1,19 @@
 package io.synap.logs.analysis.correlation;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.analysis.anomaly.AnomalySensitivity;
-import io.synap.logs.analysis.anomaly.FullScanRunner;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.analysis.anomaly.AnomalySensitivity;
+import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.analysis.correlation.CorrelationDetector.By;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.query.records.FilteredRecordScan.Progress;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

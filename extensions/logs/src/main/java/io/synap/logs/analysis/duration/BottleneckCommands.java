@@ -1,14 +1,14 @@
 package io.synap.logs.analysis.duration;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.analysis.anomaly.FullScanRunner;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.SnakeCaseJson;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

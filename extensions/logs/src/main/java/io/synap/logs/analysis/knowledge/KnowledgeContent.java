@@ -1,11 +1,11 @@
 package io.synap.logs.analysis.knowledge;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.mining.pattern.StoredPatternReader;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;

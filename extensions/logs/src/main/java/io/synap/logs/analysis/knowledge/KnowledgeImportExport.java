@@ -1,13 +1,13 @@
 package io.synap.logs.analysis.knowledge;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.store.LogProjectStore;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.SynapException;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,9 +1,5 @@
 package io.synap.logs.analysis.knowledge;
 
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
@@ -12,6 +8,10 @@ import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.transport.Durability;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package io.synap.logs.analysis.knowledge;
 
-import io.synap.logs.analysis.classify.CachingPatternClassifier;
-import io.synap.extension.command.ExtensionRequest;
 import io.synap.analysis.meaning.Encoder;
-import io.synap.logs.query.semantic.LexicalEmbeddingEncoder;
-import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.analysis.classify.CachingPatternClassifier;
 import io.synap.logs.mining.pattern.SampledPattern;
 import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.query.semantic.LexicalEmbeddingEncoder;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.SynapException;

@@ -1,10 +1,10 @@
 package io.synap.logs.analysis.report;
 
-import io.synap.extension.command.CompletionNotifier;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.NewEvent;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;

@@ -1,14 +1,14 @@
 package io.synap.logs.analysis.report;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.RoomInfo;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.ProjectCheckpoint;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
-import io.synap.client.room.RoomInfo;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.synap.logs.analysis.report;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.util.List;

@@ -1,17 +1,17 @@
 package io.synap.logs.analysis.report;
 
-import io.synap.extension.storage.ReservedNames;
-import io.synap.logs.analysis.anomaly.FullScanRunner;
-import io.synap.extension.command.CompletionNotifier;
-import io.synap.logs.query.records.FilteredRecordScan;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.RoomSettings;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.anomaly.FullScanRunner;
+import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;

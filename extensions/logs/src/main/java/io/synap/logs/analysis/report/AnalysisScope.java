@@ -1,15 +1,15 @@
 package io.synap.logs.analysis.report;
 
-import io.synap.extension.storage.ReservedNames;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.RoomInfo;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectCheckpoint;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
-import io.synap.client.room.RoomInfo;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.synap.logs.analysis.report;
 
-import io.synap.extension.storage.ReservedNames;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.command.CompletionNotifier;
 import io.synap.client.room.RoomSettings;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.storage.ReservedNames;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.synap.logs.analysis.report;
 
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.duration.TimeStepSums;
+import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
-import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,20 +1,20 @@
 package io.synap.logs.analysis.report;
 
+import io.synap.client.room.From;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.mining.pattern.LogPattern;
+import io.synap.logs.mining.pattern.PatternMiner;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.mining.pattern.LogPattern;
-import io.synap.logs.mining.pattern.PatternMiner;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.client.room.From;
-import io.synap.client.room.RoomEvent;
-import io.synap.client.room.RoomInfo;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.synap.logs.assistant.ai;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.LogCommand.Trait;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.LogCommand.Trait;
 import io.synap.extension.command.ProjectPermission;
 import java.io.IOException;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.synap.logs.assistant.ai;
 
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;

@@ -1,12 +1,12 @@
 package io.synap.logs.assistant.ai;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.http.AllowedHosts;
+import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.settings.AiSettings;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayOutputStream;

@@ -1,8 +1,8 @@
 package io.synap.logs.assistant.ai;
 
 import io.synap.extension.http.OutboundTransport;
-import io.synap.logs.store.AiCounters;
 import io.synap.extension.settings.AiSettings;
+import io.synap.logs.store.AiCounters;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.LinkedHashMap;

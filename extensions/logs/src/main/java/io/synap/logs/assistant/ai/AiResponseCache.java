@@ -2,10 +2,10 @@ package io.synap.logs.assistant.ai;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.synap.logs.store.AiCounters;
 import io.synap.extension.settings.AiSettings;
-import io.synap.logs.store.LogProjectDefinition;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.AiCounters;
+import io.synap.logs.store.LogProjectDefinition;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.Clock;

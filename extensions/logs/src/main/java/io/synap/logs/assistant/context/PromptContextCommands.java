@@ -1,16 +1,16 @@
 package io.synap.logs.assistant.context;
 
-import io.synap.extension.text.ConsoleLinks;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.analysis.report.CompletedAnalysis;
-import io.synap.logs.store.LogProjectStore;
+import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.extension.tokenbudget.TokenBudget;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.store.LogProjectStore;
 import java.util.List;
 import java.util.Map;
 

@@ -1,11 +1,11 @@
 package io.synap.logs.assistant.context;
 
-import io.synap.extension.text.TextTruncation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
 import io.synap.extension.tokenbudget.DetailTier;
 import java.time.Instant;
 import java.util.Set;

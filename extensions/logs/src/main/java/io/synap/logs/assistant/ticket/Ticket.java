@@ -1,7 +1,7 @@
 package io.synap.logs.assistant.ticket;
 
-import io.synap.logs.analysis.classify.ErrorSeverity;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.logs.analysis.classify.ErrorSeverity;
 import java.util.List;
 
 /**

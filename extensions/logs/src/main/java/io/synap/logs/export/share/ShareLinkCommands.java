@@ -1,14 +1,14 @@
 package io.synap.logs.export.share;
 
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
-import io.synap.logs.export.ReportExporter;
-import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.extension.settings.LinkSettings;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.export.ReportExporter;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

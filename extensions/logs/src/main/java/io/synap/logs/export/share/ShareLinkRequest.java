@@ -4,11 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.RetryAfterException;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.export.ExportFormat;
 import io.synap.logs.export.ReportExporter;
-import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayOutputStream;
@@ -157,8 +157,7 @@ final class ShareLinkRequest {
     private String password() throws IOException {
         byte[] body = request.body().readNBytes(BODY_BYTES_MAX + 1);
         if (body.length > BODY_BYTES_MAX) {
-            throw ExtensionRequest.invalid(
-                    "the body has at most " + BODY_BYTES_MAX + " bytes; send only the password");
+            throw ExtensionRequest.invalid("the body has at most " + BODY_BYTES_MAX + " bytes; send only the password");
         }
         String text = new String(body, StandardCharsets.UTF_8);
         try {

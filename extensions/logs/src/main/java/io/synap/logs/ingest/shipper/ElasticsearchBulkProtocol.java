@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.parse.RawLogLine;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.RawLogLine;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,15 +3,15 @@ package io.synap.logs.ingest.shipper;
 import static io.synap.extension.command.LogCommand.PROJECT;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.command.LogCommand;
+import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.command.StorageErrorMapper;
 import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -200,7 +200,8 @@ public final class LogLineIngestCommands {
         return new LogIngestBatch(ingester, heap);
     }
 
-    public CompressedRequestBody payload(ExtensionRequest request, IngestHeapBudget.Reservation heap) throws IOException {
+    public CompressedRequestBody payload(ExtensionRequest request, IngestHeapBudget.Reservation heap)
+            throws IOException {
         return new CompressedRequestBody(
                 request.body().readAllBytes(),
                 request.header("content-encoding"),

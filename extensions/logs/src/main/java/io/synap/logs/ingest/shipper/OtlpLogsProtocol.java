@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.parse.RawLogLine;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.StreamLabels;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -188,7 +188,8 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     }
 
     /** A partial success without rejected records is a warning. */
-    public static ExtensionReply.Bytes answer(ExtensionRequest request, String rejectedName, long rejected, String message) {
+    public static ExtensionReply.Bytes answer(
+            ExtensionRequest request, String rejectedName, long rejected, String message) {
         if (isJson(request)) {
             Object partial = Map.of(rejectedName, Long.toString(rejected), "errorMessage", message);
             return IngestProtocol.reply(

@@ -2,11 +2,11 @@ package io.synap.logs.ingest.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.logs.parse.RawLogLine;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.ingest.source.LogFileFinder.Found;
 import io.synap.logs.ingest.source.LogFileFinder.Open;
+import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

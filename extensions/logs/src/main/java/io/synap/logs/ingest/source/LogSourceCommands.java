@@ -1,16 +1,16 @@
 package io.synap.logs.ingest.source;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.logs.store.LogSourceProgress;
-import io.synap.extension.text.SnakeCaseJson;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

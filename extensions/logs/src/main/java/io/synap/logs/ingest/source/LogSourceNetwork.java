@@ -48,7 +48,6 @@ public interface LogSourceNetwork {
      */
     CompletableFuture<Response> get(URI url, InetAddress address, Map<String, String> headers, long from, int bytesMax);
 
-
     /**
      * Counts a file that stays open among the connections of the process.
      *

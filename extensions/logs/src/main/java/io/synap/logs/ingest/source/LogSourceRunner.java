@@ -1,8 +1,8 @@
 package io.synap.logs.ingest.source;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
-import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,7 +1,7 @@
 package io.synap.logs.ingest.source;
 
-import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.ingest.shipper.GelfDecoder;
+import io.synap.logs.parse.LogLineReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;

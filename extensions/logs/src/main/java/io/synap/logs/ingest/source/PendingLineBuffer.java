@@ -1,9 +1,9 @@
 package io.synap.logs.ingest.source;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.EnumMap;

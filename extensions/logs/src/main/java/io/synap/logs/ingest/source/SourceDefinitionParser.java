@@ -1,8 +1,8 @@
 package io.synap.logs.ingest.source;
 
-import io.synap.extension.http.AllowedHosts;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.http.AllowedHosts;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package io.synap.logs.ingest.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.synap.logs.ingest.shipper.GelfDecoder;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.parse.SyslogMessage;
-import io.synap.logs.ingest.shipper.GelfDecoder;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.protocol.error.SynapException;

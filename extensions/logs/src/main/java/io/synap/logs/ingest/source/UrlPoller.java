@@ -2,10 +2,10 @@ package io.synap.logs.ingest.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogSourceDefinition;
-import io.synap.extension.text.SnakeCaseJson;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;

@@ -2,8 +2,8 @@ package io.synap.logs.ingest.upload;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.logs.store.LogSourceProgress;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogSourceProgress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

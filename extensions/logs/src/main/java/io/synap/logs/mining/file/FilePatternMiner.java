@@ -1,10 +1,10 @@
 package io.synap.logs.mining.file;
 
+import io.synap.logs.mining.pattern.PatternMiner;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.mining.pattern.PatternMiner;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -2,7 +2,6 @@ package io.synap.logs.mining.pattern;
 
 import io.synap.extension.text.TextTruncation;
 
-
 /** Truncates, hashes and sizes the strings of patterns. */
 final class PatternStrings {
     private static final int STRING_BYTES = 40;

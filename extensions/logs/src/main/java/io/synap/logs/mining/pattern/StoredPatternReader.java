@@ -1,9 +1,9 @@
 package io.synap.logs.mining.pattern;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;

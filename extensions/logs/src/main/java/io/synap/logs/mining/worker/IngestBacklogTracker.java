@@ -1,9 +1,5 @@
 package io.synap.logs.mining.worker;
 
-import io.synap.extension.storage.ReservedNames;
-import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.live.Listening;
@@ -11,6 +7,10 @@ import io.synap.client.live.Live;
 import io.synap.client.presence.Member;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,9 +2,9 @@ package io.synap.logs.mining.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.synap.logs.mining.pattern.PatternRegistry;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.mining.pattern.PatternRegistry;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogRecord;

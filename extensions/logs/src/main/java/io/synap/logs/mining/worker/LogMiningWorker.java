@@ -1,10 +1,10 @@
 package io.synap.logs.mining.worker;
 
-import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.storage.StorageBudget;
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
+import io.synap.extension.storage.StorageBudget;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,13 +1,13 @@
 package io.synap.logs.mining.worker;
 
-import io.synap.logs.store.ProjectCheckpoint;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.PublishedEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.transport.Caller;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.ProjectCheckpoint;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.Arrays;

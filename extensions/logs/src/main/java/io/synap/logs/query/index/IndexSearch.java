@@ -1,7 +1,7 @@
 package io.synap.logs.query.index;
 
-import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.ProjectRooms;

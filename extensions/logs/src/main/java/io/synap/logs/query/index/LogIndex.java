@@ -1,12 +1,12 @@
 package io.synap.logs.query.index;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomInfo;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.synap.logs.query.index;
 
-import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

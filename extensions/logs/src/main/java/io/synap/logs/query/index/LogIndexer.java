@@ -1,12 +1,12 @@
 package io.synap.logs.query.index;
 
+import io.synap.client.codec.Codec;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.RoomInfo;
 import io.synap.logs.query.index.IndexStatus.State;
 import io.synap.logs.store.IndexSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.client.codec.Codec;
-import io.synap.client.error.SynapClientException;
-import io.synap.client.room.RoomInfo;
 import io.synap.protocol.error.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;

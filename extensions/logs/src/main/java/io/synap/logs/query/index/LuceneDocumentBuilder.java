@@ -2,10 +2,10 @@ package io.synap.logs.query.index;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogRecord;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.StreamLabels;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
 package io.synap.logs.query.index;
 
-import io.synap.logs.query.records.LogRecordQuery;
-import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.synap.logs.query.index;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.SnakeCaseJson;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.synap.logs.query.index;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.client.error.SynapClientException;
 import io.synap.protocol.error.ErrorCode;
 import java.util.BitSet;
 import java.util.HashMap;

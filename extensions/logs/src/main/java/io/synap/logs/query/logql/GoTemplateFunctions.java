@@ -1,8 +1,8 @@
 package io.synap.logs.query.logql;
 
-import io.synap.extension.text.BoundedRegexCompiler;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
+import io.synap.extension.text.BoundedRegexCompiler;
 import io.synap.logs.query.logql.GoTemplate.Term;
 import java.math.BigDecimal;
 import java.math.MathContext;

@@ -1,8 +1,8 @@
 package io.synap.logs.query.logql;
 
-import io.synap.extension.text.BoundedRegexCompiler;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
+import io.synap.extension.text.BoundedRegexCompiler;
 import io.synap.logs.query.logql.LogQlLexer.Token;
 import io.synap.logs.query.logql.PipelineStage.Kind;
 import java.util.ArrayList;

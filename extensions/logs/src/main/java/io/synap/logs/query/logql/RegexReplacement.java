@@ -7,7 +7,7 @@ import com.google.re2j.Pattern;
 final class RegexReplacement {
     private static final Pattern REFERENCE = Pattern.compile("\\$(\\$|\\w+|\\{\\w+\\})");
 
-private RegexReplacement() {}
+    private RegexReplacement() {}
 
     /** Puts the groups of a match in place of $1, $name and ${name}. An unknown group is empty, and $$ is a dollar sign. */
     static String expand(String replacement, Matcher match) {

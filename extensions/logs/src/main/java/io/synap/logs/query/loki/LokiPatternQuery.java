@@ -1,7 +1,7 @@
 package io.synap.logs.query.loki;
 
-import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.io.IOException;
 import java.util.Comparator;

@@ -1,11 +1,11 @@
 package io.synap.logs.query.loki;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.logql.LabeledLogLine;
 import io.synap.logs.query.logql.LogQlPipeline;
 import io.synap.logs.query.logql.LogQlQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.tail.LiveTailSubscription;
 import java.time.Instant;
 import java.util.List;

@@ -1,17 +1,17 @@
 package io.synap.logs.query.records;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.EventPage;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
 import io.synap.extension.command.LogCommand;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.client.room.EventPage;
-import io.synap.client.room.From;
-import io.synap.client.room.ReadOptions;
-import io.synap.client.room.RoomEvent;
-import io.synap.client.room.RoomInfo;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.util.Iterator;

@@ -1,10 +1,10 @@
 package io.synap.logs.query.records;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;

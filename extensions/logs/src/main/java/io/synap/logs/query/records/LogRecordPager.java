@@ -1,16 +1,16 @@
 package io.synap.logs.query.records;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.ExtensionReply;
-import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;

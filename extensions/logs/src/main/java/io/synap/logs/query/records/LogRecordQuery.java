@@ -1,19 +1,19 @@
 package io.synap.logs.query.records;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.RoomEvent;
+import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
-import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.RawLineBatch;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.ingest.upload.UploadedFileMetadata;
-import io.synap.client.room.RoomEvent;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,9 +1,9 @@
 package io.synap.logs.query.search;
 
-import io.synap.extension.text.TextTruncation;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.query.index.IndexSearch;
+import io.synap.extension.text.TextTruncation;
 import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.query.index.IndexSearch;
 import io.synap.logs.store.ProjectRooms;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -2,9 +2,9 @@ package io.synap.logs.query.search;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
 import io.synap.logs.query.index.IndexSearch;
 import io.synap.logs.query.index.SearchHit;
 import io.synap.logs.query.records.LogRecordQuery;

@@ -1,9 +1,9 @@
 package io.synap.logs.query.semantic;
 
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
 import java.util.List;
 import java.util.Map;

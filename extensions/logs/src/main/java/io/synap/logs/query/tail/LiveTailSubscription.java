@@ -1,10 +1,6 @@
 package io.synap.logs.query.tail;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.StorageErrorMapper;
-import io.synap.logs.query.records.LogRecordQuery;
-import io.synap.logs.store.LogProjectStore;
-import io.synap.extension.text.SnakeCaseJson;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
@@ -12,6 +8,10 @@ import io.synap.client.room.FollowOptions;
 import io.synap.client.room.From;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomItem;
+import io.synap.extension.command.StorageErrorMapper;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.synap.logs.query.tail;
 
-import io.synap.logs.query.records.LogRecordQuery;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.synap.logs.analysis.anomaly;
 
+import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
-import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogRecord;
 import java.util.ArrayList;

@@ -3,12 +3,12 @@ package io.synap.logs.analysis.classify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.logs.Loghub;
+import io.synap.logs.mining.pattern.LogPattern;
+import io.synap.logs.mining.pattern.PatternMiner;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.mining.pattern.LogPattern;
-import io.synap.logs.mining.pattern.PatternMiner;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -3,9 +3,9 @@ package io.synap.logs.analysis.duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
-import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogRecord;
 import java.math.BigDecimal;

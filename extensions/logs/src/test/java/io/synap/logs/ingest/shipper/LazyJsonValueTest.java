@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.synap.logs.parse.LogLineReader;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.LogLineReader;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.synap.logs.ingest.source;
 
-import io.synap.logs.parse.RawLogLine;
+import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.settings.AiSettings;
+import io.synap.extension.settings.LinkSettings;
+import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.AnalysisSettings;
 import io.synap.logs.store.IndexSettings;
 import io.synap.logs.store.IngestProblem;
-import io.synap.extension.settings.LinkSettings;
 import io.synap.logs.store.LogAnalysisSettings;
-import io.synap.extension.redaction.RedactionSettings;
 import io.synap.logs.store.SemanticSearchSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
