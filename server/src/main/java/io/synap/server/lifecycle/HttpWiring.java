@@ -30,13 +30,13 @@ import io.synap.server.core.metrics.SseStreamMetrics;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.data.collection.json.CollectionHandlerRegistry;
 import io.synap.server.data.completion.CompletionPublisher;
-import io.synap.server.data.completion.OperationRequester;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
@@ -54,7 +54,7 @@ import io.synap.server.transport.http.TrustedProxies;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
 import io.synap.server.transport.mcp.McpRoutes;
 import io.synap.server.transport.mcp.McpSettings;
-import io.synap.server.transport.resp.RespClientIdentity;
+import io.synap.server.transport.resp.RespClientListEntry;
 import io.synap.server.transport.resp.RespServer;
 import io.synap.server.transport.sse.SseLimits;
 import io.synap.server.transport.sse.SseMetricsRecorder;
@@ -427,7 +427,7 @@ final class HttpWiring implements ServerAdmin {
     @Override
     public List<Map<String, Object>> clients() {
         List<Map<String, Object>> clients = new ArrayList<>();
-        for (RespClientIdentity each : resp.clients(System.currentTimeMillis())) {
+        for (RespClientListEntry each : resp.clients(System.currentTimeMillis())) {
             clients.add(facts(
                     "protocol", "resp",
                     "id", each.id(),

@@ -1,9 +1,5 @@
 package io.synap.server.extension;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
@@ -11,10 +7,10 @@ import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.QueuePage;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomInfo;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.extension.LogServerFixture.Answer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;
@@ -29,6 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 /** The server's own rooms, queues and commands are not the users'. All tests run after a restart. JSON is written with single quotes. */
 final class InternalResourcesTest {

@@ -1,10 +1,18 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.table.FieldType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -64,9 +72,9 @@ public final class CollectionCommandCatalogue {
         }
         if (redis.has(CommandFlag.BLOCKING)) {
             takes.add("wait_ms?:integer");
-            spec = spec.waiting();
+            spec = spec.with(CommandTrait.WAITS);
         }
-        if (mayWrite(redis) && redis.keys().any()) {
+        if (redis.mayWrite() && redis.keys().any()) {
             spec = spec.flagged(CommandFlag.WRITE);
         }
         return spec.takes(String.join(" ", takes))
@@ -74,14 +82,9 @@ public final class CollectionCommandCatalogue {
                 .retried(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY);
     }
 
-    /** Whether a command of the Redis protocol can change something. Redis does not mark scripts as writes. */
-    public static boolean mayWrite(CommandSpec redis) {
-        return redis.writes() || (redis.family() == CommandFamily.SCRIPT && !redis.has(CommandFlag.READONLY));
-    }
-
     private static CommandSpec ofAllScripts(String verb, String summary) {
         return CommandSpec.other(CommandFamily.SCRIPT, Permission.WRITE, "script." + verb, summary)
-                .onAll();
+                .with(CommandTrait.ON_ALL_NAMES);
     }
 
     /** The fields of a result; none if it is only one value. */
@@ -180,7 +183,7 @@ public final class CollectionCommandCatalogue {
 
     private static CommandSpec stats(CommandFamily family, String prefix, String things, String answers) {
         return CommandSpec.read(family, prefix + ".stats", "Returns figures about all " + things + ".")
-                .onAll()
+                .with(CommandTrait.ON_ALL_NAMES)
                 .answers(answers);
     }
 }

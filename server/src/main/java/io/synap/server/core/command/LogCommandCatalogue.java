@@ -2,10 +2,16 @@ package io.synap.server.core.command;
 
 import io.synap.extension.command.LogCommand;
 import io.synap.extension.command.ProjectPermission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
 import io.synap.server.core.extension.ExtensionRegistry;
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -60,13 +66,13 @@ public final class LogCommandCatalogue {
                 .answers(shape(command.answers()))
                 .counts(command.has(LogCommand.Trait.AI) ? RateLimitClass.AI : RateLimitClass.GENERAL);
         if (command.has(LogCommand.Trait.PUBLIC)) {
-            spec = spec.flagged(CommandFlag.NO_AUTH).withSecrets();
+            spec = spec.flagged(CommandFlag.NO_AUTH).with(CommandTrait.SECRETS);
         }
         spec = administers ? spec.on(PermissionDomain.ADMIN) : spec;
         spec = command.has(LogCommand.Trait.REPLAYS) ? spec.on(PermissionDomain.REPLAY) : spec;
         spec = command.has(LogCommand.Trait.ON_QUEUES) ? spec.on(PermissionDomain.QUEUE) : spec;
         spec = command.has(LogCommand.Trait.CONSUMES) ? spec.needs(Permission.READ) : spec;
-        spec = command.isLong() ? spec.waiting() : spec;
+        spec = command.isLong() ? spec.with(CommandTrait.WAITS) : spec;
         return command.isNamed() ? spec : spec.unnamed();
     }
 

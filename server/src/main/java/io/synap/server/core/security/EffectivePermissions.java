@@ -3,6 +3,8 @@ package io.synap.server.core.security;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.storage.ServerJobQueues;
 import io.synap.extension.storage.StorageTrait;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;

@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
 import io.synap.extension.Extension;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.JsonResultEncoder;
 import java.nio.charset.StandardCharsets;

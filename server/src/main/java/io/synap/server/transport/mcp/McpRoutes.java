@@ -1,15 +1,14 @@
 package io.synap.server.transport.mcp;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.CommandFamily;
-import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.JsonObjectReader;
@@ -20,6 +19,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** {@code POST /mcp}: the methods of the protocol. Each request gets one JSON object as its answer. Confined to one event loop. */
 public final class McpRoutes implements SubscriptionTransport {
@@ -110,7 +110,7 @@ public final class McpRoutes implements SubscriptionTransport {
         CommandSpec command = tool.command();
         return (settings.logsEnabled() || command.family() != CommandFamily.LOGS)
                 && (loop.node().role() != ReplicationRole.REPLICA || !command.writes())
-                && command.admits(exchange.identity());
+                && AccessControl.admits(command, exchange.identity());
     }
 
     private ObjectNode answer(JsonRpcRequest request, Predicate<McpTool> usable) {

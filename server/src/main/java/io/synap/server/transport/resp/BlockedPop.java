@@ -4,6 +4,8 @@ import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -41,7 +43,7 @@ final class BlockedPop implements BlockingCommand.Attempt {
         if (stops.takeYielded() || !access.waiters().isServing()) {
             return false;
         }
-        for (int key : RespIntrospectionCommands.keys(command.spec().keys(), arguments, 0)) {
+        for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
             if (access.waiters().afterServing(access.database(), arguments.bytes(key), stops::resumeAfterWaiters)) {
                 stops.add(ConnectionBlockReasons.AWAITING_WAITERS);
                 return true;

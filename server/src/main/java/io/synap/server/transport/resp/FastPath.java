@@ -5,18 +5,24 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.KeySpec;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
+import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.RespCommandCounters;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,7 +107,7 @@ final class FastPath {
         this.metrics = metrics;
         this.lookahead = access.newLookahead();
         this.valueBytesMax = settings.limits().bulkBytesMax();
-        this.rooms = new StreamService(access, settings.streams().eventBytesMax()).onAppended(metrics::appended);
+        this.rooms = new StreamService(access, settings.eventBytesMax()).onAppended(metrics::appended);
     }
 
     /**
@@ -349,7 +355,7 @@ final class FastPath {
             // Nothing has changed: the general path creates the room or replies with the error.
             return NOT_FAST;
         }
-        RespStreamEntryWriter.id(reply, addedMillis, addedNumber);
+        reply.wrote(StreamIdCodec.putBulk(reply.reserve(StreamIdCodec.BULK_BYTES_MAX), addedMillis, addedNumber));
         metrics.about(room, roomLength);
         metrics.done(APPEND_INDEX);
         counts.calls[APPEND_INDEX]++;

@@ -1,23 +1,27 @@
 package io.synap.server.transport.resp;
 
+import io.netty.channel.Channel;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.transport.resp.limit.BufferOvercommitPermit;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
+import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.SlowLog;
+import io.synap.server.transport.resp.stats.WrongProtocolLog;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** The state that the event loops of the Redis protocol share. Thread-safe. */
-final class RespSharedState {
+public final class RespSharedState {
     private final RespSettings settings;
     private final DataNode node;
     private final AccessControl control;
-    private final PubSubService pubSub;
-    private final RespAdminOperations admin;
+    private final RespHandlerProvider handlers;
     private final RespConnectionRegistry clients;
-    private final SharedScriptState scripts;
     private final List<RespEventLoop> loops = new CopyOnWriteArrayList<>();
     private final RespInfoStatistics statistics;
     private final long startedMillis;
@@ -31,25 +35,18 @@ final class RespSharedState {
     private final ConnectionBufferBudget buffers;
 
     // Separate, so that a slow upload holds up no reply.
-    final BufferOvercommitPermit requestOvercommit = new BufferOvercommitPermit();
+    private final BufferOvercommitPermit requestOvercommit = new BufferOvercommitPermit();
     final BufferOvercommitPermit replyOvercommit = new BufferOvercommitPermit();
 
     private volatile RespDynamicSettings tuning;
     private volatile @Nullable ClientPause pause;
     private volatile int port;
 
-    RespSharedState(
-            RespSettings settings,
-            DataNode node,
-            AccessControl control,
-            PubSubService pubSub,
-            RespAdminOperations admin) {
+    RespSharedState(RespSettings settings, DataNode node, AccessControl control, RespHandlerProvider handlers) {
         this.settings = settings;
         this.node = node;
         this.control = control;
-        this.pubSub = pubSub;
-        this.admin = admin;
-        this.scripts = new SharedScriptState(node);
+        this.handlers = handlers;
         this.clients = new RespConnectionRegistry(node);
         this.statistics = new RespInfoStatistics(loops, clients);
         this.startedMillis = node.time().steadyMillis();
@@ -63,11 +60,11 @@ final class RespSharedState {
     }
 
     /** Decides which client may execute which command. */
-    AccessControl control() {
+    public AccessControl control() {
         return control;
     }
 
-    RespDynamicSettings tuning() {
+    public RespDynamicSettings tuning() {
         return tuning;
     }
 
@@ -75,23 +72,24 @@ final class RespSharedState {
         tuning = changed;
     }
 
-    ConnectionBufferBudget buffers() {
+    public ConnectionBufferBudget buffers() {
         return buffers;
     }
 
-    MonitorClientRegistry monitors() {
+    ConnectionBufferAccounting newAccounting(Channel channel, long clientId) {
+        return new ConnectionBufferAccounting(
+                channel, clientId, settings, node, buffers, requestOvercommit, replyOvercommit);
+    }
+
+    public MonitorClientRegistry monitors() {
         return monitors;
     }
 
-    SharedScriptState scripts() {
-        return scripts;
-    }
-
-    SlowLog slowLog() {
+    public SlowLog slowLog() {
         return slowLog;
     }
 
-    AclLog aclLog() {
+    public AclLog aclLog() {
         return aclLog;
     }
 
@@ -107,7 +105,7 @@ final class RespSharedState {
     }
 
     /** Starts a pause. It never shortens or weakens the current one. */
-    synchronized void pause(ClientPause more, long nowMillis) {
+    public synchronized void pause(ClientPause more, long nowMillis) {
         ClientPause present = pauseAt(nowMillis);
         pause = present == null ? more : present.with(more);
     }
@@ -115,7 +113,7 @@ final class RespSharedState {
     /**
      * Runs an action on one of the event loops once all current batches have ended. Later batches see earlier changes.
      */
-    void onceBatchesEnd(Runnable action) {
+    public void onceBatchesEnd(Runnable action) {
         List<RespEventLoop> all = List.copyOf(loops);
         AtomicInteger left = new AtomicInteger(all.size());
         for (RespEventLoop loop : all) {
@@ -127,45 +125,41 @@ final class RespSharedState {
         }
     }
 
-    synchronized void unpause() {
+    public synchronized void unpause() {
         pause = null;
         loops.forEach(loop -> loop.pauses().reopenFromAnywhere());
     }
 
-    DataNode node() {
+    public DataNode node() {
         return node;
     }
 
-    PubSubService pubSub() {
-        return pubSub;
+    RespHandlerProvider handlers() {
+        return handlers;
     }
 
-    RespAdminOperations admin() {
-        return admin;
-    }
-
-    RespConnectionRegistry clients() {
+    public RespConnectionRegistry clients() {
         return clients;
     }
 
-    List<RespEventLoop> loops() {
+    public List<RespEventLoop> loops() {
         return loops;
     }
 
-    RespInfoStatistics statistics() {
+    public RespInfoStatistics statistics() {
         return statistics;
     }
 
-    long startedMillis() {
+    public long startedMillis() {
         return startedMillis;
     }
 
     /** The time of the last snapshot, in seconds since 1970. As in Redis, a start counts as one. */
-    long lastSaveSeconds() {
-        return Math.max(startedWallMillis, admin.lastSnapshotMillis()) / 1000;
+    public long lastSaveSeconds(long lastSnapshotMillis) {
+        return Math.max(startedWallMillis, lastSnapshotMillis) / 1000;
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 

@@ -2,9 +2,9 @@ package io.synap.server.transport.websocket;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.ConnectionBufferBudget;
@@ -81,7 +81,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         }
         for (SubscriptionRoute path : paths) {
             if (path.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query = FieldSchema.of((path.query() + " credit?:integer").strip());
+                FieldSchema query = path.query().and(FieldSchema.of("credit?:integer"));
                 add(
                         routes,
                         HttpRoute.get(path.template(), exchange -> upgrade(exchange, path, query, false))

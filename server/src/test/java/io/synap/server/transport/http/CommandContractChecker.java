@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,9 +27,9 @@ final class CommandContractChecker {
             }
         });
         if (result.isObject() && !command.answers().isEmpty()) {
-            for (FieldSchema.Field field : command.answers().fields()) {
+            for (Field field : command.answers().fields()) {
                 JsonNode value = result.get(field.name());
-                if (value == null ? field.required() : !isOf(value, field.type())) {
+                if (value == null ? field.required() : !isOf(value, field.type().kind())) {
                     wrong.add(command + " answers " + field.name() + ": " + value);
                 }
             }

@@ -1,15 +1,13 @@
 package io.synap.server.transport.http;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
@@ -20,6 +18,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import static org.assertj.core.api.Assertions.assertThat;
 
 /** The commands of log analysis by name, on each transport. */
 @Timeout(120)

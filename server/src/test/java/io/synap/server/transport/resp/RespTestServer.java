@@ -26,6 +26,14 @@ import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.data.pubsub.PubSubLimits;
 import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.queue.QueueLimits;
+import io.synap.server.data.script.SharedScriptState;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.transport.resp.command.RespAdminOperations;
+import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Clock;
@@ -54,6 +62,7 @@ public final class RespTestServer implements AutoCloseable {
     private final DelayedQuorum.@Nullable OfNode majority;
     private final DataNode node;
     private final PubSubService pubSub;
+    private final RespCommandFamilies families;
     private final RespServer server;
     private final int port;
     private final AtomicInteger bufferLimits = new AtomicInteger();
@@ -87,6 +96,7 @@ public final class RespTestServer implements AutoCloseable {
                 change.apply(RespSettings.defaults("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
         pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
         LiveSettings live = new LiveSettings(SynapConfig.defaults());
+        families = families(node, pubSub, live);
         server = new RespServer(
                 vertx,
                 settings,
@@ -94,8 +104,7 @@ public final class RespTestServer implements AutoCloseable {
                 PeerTls.NONE,
                 node,
                 control,
-                pubSub,
-                new FakeAdmin(live, TestAccounts.of(node)),
+                families,
                 () -> new FakeMetrics(bufferLimits));
         live.onChange(changed -> server.change(new RespDynamicSettings(
                 changed.resp().connectionsMax(),
@@ -112,17 +121,25 @@ public final class RespTestServer implements AutoCloseable {
                 RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
                 node,
                 control,
-                pubSub,
-                new FakeAdmin(new LiveSettings(SynapConfig.defaults()), TestAccounts.of(node)));
+                families(node, pubSub, new LiveSettings(SynapConfig.defaults())));
         return (access, loop, bytesMax) ->
                 new InProcessRespExecutor(shared, new FakeMetrics(new AtomicInteger()), access, loop, bytesMax);
     }
 
-    static RespTestServer start() {
+    private static RespCommandFamilies families(DataNode node, PubSubService pubSub, LiveSettings live) {
+        return new RespCommandFamilies(
+                StreamLimits.DEFAULTS,
+                new QueueLimits(1024 * 1024, 10_000),
+                pubSub,
+                new SharedScriptState(node),
+                new FakeAdmin(live, TestAccounts.of(node)));
+    }
+
+    public static RespTestServer start() {
         return start(settings -> settings);
     }
 
-    static RespTestServer start(UnaryOperator<RespSettings> change) {
+    public static RespTestServer start(UnaryOperator<RespSettings> change) {
         return new RespTestServer(0, engine -> null, change);
     }
 
@@ -148,7 +165,7 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** With one event loop, so that a published message has arrived when the publisher has its reply. */
-    static RespTestServer onOneLoop() {
+    public static RespTestServer onOneLoop() {
         return start(settings -> RespSettings.defaults(settings.host(), 0, 1, VALUE_BYTES_MAX));
     }
 
@@ -168,8 +185,7 @@ public final class RespTestServer implements AutoCloseable {
                 usual.pushBytesMax(),
                 usual.buffersBytesMax(),
                 usual.heldBatchesMax(),
-                usual.streams(),
-                usual.queues()));
+                usual.eventBytesMax()));
     }
 
     static RespTestServer withMemory(long memoryMax) {
@@ -177,11 +193,11 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** With a log; every reply waits until it is synced. */
-    static RespTestServer gated(Function<StorageEngine, @Nullable WriteAheadLog> openLog) {
+    public static RespTestServer gated(Function<StorageEngine, @Nullable WriteAheadLog> openLog) {
         return new RespTestServer(0, openLog, settings -> settings);
     }
 
-    static RespSettings withLimits(
+    public static RespSettings withLimits(
             RespSettings settings, RespLimits limits, int connectionsMax, long idleMillis, long outputMax) {
         RespDynamicSettings tuning = settings.tuning();
         return with(
@@ -205,7 +221,7 @@ public final class RespTestServer implements AutoCloseable {
                 buffersMax);
     }
 
-    static RespSettings withPushes(RespSettings settings, long pushBytesMax) {
+    public static RespSettings withPushes(RespSettings settings, long pushBytesMax) {
         return with(
                 settings,
                 settings.limits(),
@@ -237,8 +253,7 @@ public final class RespTestServer implements AutoCloseable {
                 pushBytesMax,
                 buffersMax,
                 settings.heldBatchesMax(),
-                settings.streams(),
-                settings.queues());
+                settings.eventBytesMax());
     }
 
     private static <T> T join(Future<T> future) {
@@ -248,11 +263,11 @@ public final class RespTestServer implements AutoCloseable {
                 .join();
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 
-    DataNode node() {
+    public DataNode node() {
         return node;
     }
 
@@ -260,16 +275,20 @@ public final class RespTestServer implements AutoCloseable {
         return Objects.requireNonNull(majority);
     }
 
-    PubSubService pubSub() {
+    public PubSubService pubSub() {
         return pubSub;
     }
 
     /** The number of connections that were closed because their buffers exceeded a limit. */
-    int bufferLimitsExceeded() {
+    public int bufferLimitsExceeded() {
         return bufferLimits.get();
     }
 
-    RespServer server() {
+    public SharedScriptState scripts() {
+        return families.scripts();
+    }
+
+    public RespServer server() {
         return server;
     }
 
