@@ -1,10 +1,7 @@
 package io.synap.server.core.command;
 
-import io.synap.analysis.LogAnalysis;
-import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.tail.LiveTailService;
-import io.synap.analysis.window.RequestMetricFeed;
+import io.synap.extension.command.LogCommand;
+import io.synap.extension.command.ProjectPermission;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
@@ -14,19 +11,16 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
+import io.synap.server.core.extension.ExtensionRegistry;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** The commands of log analysis, which declares them itself. Immutable. */
 public final class LogCommandCatalogue {
     /** As log analysis declares them. */
-    public static final List<LogCommand> DECLARED = List.copyOf(LogAnalysis.commands());
-
-    /** The arguments of a live tail beside the project, as {@link FieldSchema#of} reads them. */
-    public static final String TAIL_QUERY = LiveTailService.ARGUMENTS + FieldSchema.FILTERS;
-
-    /** The same for a stream of the windows of requests. */
-    public static final String WINDOW_QUERY = RequestMetricFeed.ARGUMENTS + FieldSchema.FILTERS;
+    public static final List<LogCommand> DECLARED = ExtensionRegistry.ALL.stream()
+            .flatMap(extension -> extension.commands().stream())
+            .toList();
 
     public static final List<CommandSpec> ALL = Stream.concat(
                     DECLARED.stream().map(LogCommandCatalogue::spec),

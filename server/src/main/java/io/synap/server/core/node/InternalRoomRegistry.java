@@ -1,8 +1,8 @@
 package io.synap.server.core.node;
 
-import io.synap.analysis.store.ProjectRooms;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
+import io.synap.extension.storage.ReservedNames;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.error.ErrorCode;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * in database 0. Thread-safe.
  */
 public final class InternalRoomRegistry {
-    private static final byte[] LOGS = ProjectRooms.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] LOGS = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
     private static final byte[] AUDIT = EffectivePermissions.AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
 
     private final StorageEngine engine;

@@ -24,12 +24,12 @@ import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import io.synap.server.data.topic.TopicService;
 import io.synap.server.data.topic.json.TopicHandlerRegistry;
 import io.synap.server.lifecycle.extension.AnalysisProgressSource;
-import io.synap.server.lifecycle.extension.LogAnalysisHandlers;
+import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import io.synap.server.lifecycle.extension.LogTailSource;
 import io.synap.server.lifecycle.extension.WindowSubscriptionSource;
 import io.synap.server.transport.http.CommandEnvelopeRoutes;
+import io.synap.server.transport.http.ExtensionRoutes;
 import io.synap.server.transport.http.HttpRoutes;
-import io.synap.server.transport.http.LogRoutes;
 import io.synap.server.transport.http.PerformanceRoutes;
 import io.synap.server.transport.http.SystemRoutes;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ public final class CommandFamilies {
     private final KvHandlerRegistry kv;
     private final CollectionHandlerRegistry collections;
     private final TopicHandlerRegistry topics;
-    private final LogAnalysisHandlers logs;
+    private final ExtensionDispatcher logs;
 
     /** Adds all commands to the registry. */
     public CommandFamilies(CommandExecutor loop, CommandServices setup, CommandMetricsRecorder metrics) {
@@ -108,7 +108,7 @@ public final class CommandFamilies {
         livePaths.addAll(tails.livePaths());
         livePaths.add(new WindowSubscriptionSource(setup.logs(), tails, commands).livePath());
         livePaths.addAll(new AnalysisProgressSource(setup.logs(), streams, commands).livePaths());
-        logs = new LogAnalysisHandlers(setup.logs(), setup.reports(), access, setup.limits(), commands);
+        logs = new ExtensionDispatcher(setup.logs(), setup.reports(), access, setup.limits(), commands);
     }
 
     /** The HTTP routes, with the handlers that need the exchange. */
@@ -120,7 +120,7 @@ public final class CommandFamilies {
         new SystemRoutes(setup.admin()).register(routes);
         new PerformanceRoutes(setup.performance()).register(routes);
         new CommandEnvelopeRoutes(loop).register(routes);
-        routes.addAll(new LogRoutes(logs).routes());
+        routes.addAll(new ExtensionRoutes(logs).routes());
         return routes;
     }
 }

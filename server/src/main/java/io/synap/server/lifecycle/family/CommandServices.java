@@ -19,8 +19,8 @@ import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.extension.AccessRecordWriter;
-import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.extension.http.AccessRecordSink;
+import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.transport.embedded.EmbeddedCommandProvider;
 import io.synap.server.transport.http.HttpCommandProvider;
 import io.synap.server.transport.http.HttpRoutes;
@@ -59,7 +59,7 @@ public record CommandServices(
         PerformanceMonitor performance,
         HttpConnectionRegistry clients,
         AccountAuthenticator accounts,
-        LogAnalysisService logs,
+        ExtensionHost logs,
         CompletionPublisher.Reports reports,
         CollectionHandlerRegistry.Shared collections)
         implements EmbeddedCommandProvider, HttpCommandProvider {
@@ -79,7 +79,7 @@ public record CommandServices(
     }
 
     @Override
-    public @Nullable AccessRecordWriter accessRecords() {
-        return logs.accessRecords();
+    public @Nullable AccessRecordSink newAccessRecordSink() {
+        return logs.newAccessRecordSink();
     }
 }

@@ -7,7 +7,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.lifecycle.extension.AccessRecordWriter;
+import io.synap.extension.http.AccessRecordSink;
 import org.jspecify.annotations.Nullable;
 
 /** What the HTTP server needs to execute commands. Thread-safe. */
@@ -27,7 +27,7 @@ public interface HttpCommandProvider {
 
     /** Takes the access records of one event loop; null if requests are not recorded. */
     @Nullable
-    AccessRecordWriter accessRecords();
+    AccessRecordSink newAccessRecordSink();
 
     /** Removes the members of rooms whose grace period has ended. */
     void sweepPresence();

@@ -71,7 +71,8 @@ public final class HttpRoute {
         return new HttpRoute(spec, both, handler, gate, new Alternative(second, condition));
     }
 
-    public String command() {
+    Route declared() { return declared; }
+public String command() {
         return spec.name();
     }
 

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import java.util.Set;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
@@ -29,7 +30,7 @@ public final class HttpRoutes {
         return this;
     }
 
-    /** Adds routes that no command declares. */
+    /** Adds routes that are bound already. */
     public void addAll(List<HttpRoute> routes) {
         bound.addAll(routes);
     }
@@ -41,10 +42,12 @@ public final class HttpRoutes {
     /** All routes, with their aliases. */
     public List<HttpRoute> all() {
         List<HttpRoute> all = new ArrayList<>(bound);
-        List<HttpRoute> aliases = new ArrayList<>();
+        Set<Route> done = bound.stream().map(HttpRoute::declared).collect(Collectors.toSet());
+List<HttpRoute> aliases = new ArrayList<>();
         for (CommandSpec command : CommandCatalogue.ALL) {
             for (Route route : command.routes()) {
-                RouteHandler own = handlers.get(route);
+                if (done.contains(route)) { continue; }
+RouteHandler own = handlers.get(route);
                 all.add(new HttpRoute(
                         command, route, own == null ? RouteHandler.to(commands.handler(command, route)) : own));
                 if (route.hasAlias()) {

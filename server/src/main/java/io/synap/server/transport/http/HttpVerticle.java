@@ -62,7 +62,7 @@ final class HttpVerticle extends VerticleBase {
         }
         routes = openApi.joinedWith(routes, services.admin().version());
         HttpResponseWriter replies =
-                new HttpResponseWriter(context, limits.gzipBytesMin(), setup.metrics(), services.accessRecords());
+                new HttpResponseWriter(context, limits.gzipBytesMin(), setup.metrics(), services.newAccessRecordSink());
         HttpRequestDispatcher dispatcher = new HttpRequestDispatcher(
                 vertx,
                 context,

@@ -1,11 +1,11 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.export.PerformanceHtmlReport;
 import io.synap.server.core.admin.PerformanceDescriptors;
 import io.synap.server.core.admin.PerformanceFields;
 import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.performance.PerformanceHtmlReport;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.value.JsonObjectReader;
 import java.nio.charset.StandardCharsets;

@@ -1,18 +1,5 @@
 package io.synap.server.transport.mcp;
 
-import static io.synap.protocol.command.Field.field;
-import static io.synap.protocol.command.Field.flag;
-import static io.synap.protocol.command.Field.map;
-import static io.synap.protocol.command.Field.string;
-import static io.synap.protocol.command.FieldSchema.ofValue;
-import static io.synap.protocol.command.FieldSchema.optional;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.JsonType.mapOf;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -34,6 +21,18 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.ofValue;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.mapOf;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** {@code POST /mcp}: the methods of the protocol. Each request gets one JSON object as its answer. Confined to one event loop. */
 public final class McpRoutes implements SubscriptionTransport {
@@ -139,7 +138,8 @@ public final class McpRoutes implements SubscriptionTransport {
     }
 
     private ObjectNode answer(JsonRpcRequest request, Predicate<McpTool> usable) {
-        Stream<McpResource> resources = McpToolCatalogue.RESOURCES.stream().filter(each -> usable.test(each.tool()));
+        Stream<McpResource> resources =
+                settings.catalogue().get().resources().stream().filter(each -> usable.test(each.tool()));
         return switch (request.method()) {
             case "server/discover" ->
                 request.cacheable(
@@ -148,7 +148,9 @@ public final class McpRoutes implements SubscriptionTransport {
                 list(
                         request,
                         "tools",
-                        McpToolCatalogue.ALL.stream().filter(usable).map(McpTool::definition));
+                        settings.catalogue().get().tools().stream()
+                                .filter(usable)
+                                .map(McpTool::definition));
             case "resources/list" ->
                 list(
                         request,
@@ -191,7 +193,7 @@ public final class McpRoutes implements SubscriptionTransport {
 
     private void callTool(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> offered) {
         String name = request.text("name");
-        McpTool tool = McpToolCatalogue.ALL.stream()
+        McpTool tool = settings.catalogue().get().tools().stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -213,7 +215,7 @@ public final class McpRoutes implements SubscriptionTransport {
         if (uri.length() > McpResource.URI_CHARS_MAX) {
             throw JsonRpcRequest.invalid("a URI has at most " + McpResource.URI_CHARS_MAX + " characters");
         }
-        for (McpResource each : McpToolCatalogue.RESOURCES) {
+        for (McpResource each : settings.catalogue().get().resources()) {
             ObjectNode arguments = offered.test(each.tool()) ? each.arguments(uri) : null;
             if (arguments != null) {
                 new McpToolCall(exchange, request, each.tool(), metrics, settings).start(loop.commands(), arguments);

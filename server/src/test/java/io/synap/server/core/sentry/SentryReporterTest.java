@@ -3,9 +3,9 @@ package io.synap.server.core.sentry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.analysis.notification.AlertOrigin;
-import io.synap.analysis.notification.AlertTransition;
-import io.synap.analysis.notification.AlertTransitionBatch;
+import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertTransition;
+import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.http.HttpHeaders;
@@ -60,7 +60,8 @@ class SentryReporterTest {
         AlertTransition change = new AlertTransition(
                 status, new TreeMap<>(Map.of("user", "ann")), 93, "the disk is 93 % full …", "", 0, suppressed);
         AlertOrigin rule = new AlertOrigin("ops", "server", "server", "critical", new TreeMap<>(), List.of(), 0, 0);
-        sentry.alert(AlertTransitionBatch.of(0, rule, Collections.nCopies(count, change), 0));
+        sentry.alert(AlertTransitionBatch.of(0, rule, Collections.nCopies(count, change), 0)
+                .firing());
     }
 
     private void await(String outcome, long count) {

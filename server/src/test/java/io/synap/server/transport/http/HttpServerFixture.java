@@ -1,10 +1,10 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.store.RedactionSettings;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.extension.redaction.RedactionSettings;
 import io.synap.protocol.HashSlots;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.log.WriteAheadLog;
@@ -42,8 +42,9 @@ import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.LogAnalysisWiring;
+import io.synap.server.lifecycle.ExtensionWiring;
 import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.lifecycle.mcp.McpLogTools;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
 import io.synap.server.transport.mcp.McpRoutes;
 import io.synap.server.transport.mcp.McpSettings;
@@ -104,7 +105,7 @@ final class HttpServerFixture implements AutoCloseable {
     private final @Nullable NodePersistence kept;
     private final DelayedQuorum.@Nullable OfNode majority;
     private final ChangeFeed feed;
-    private final LogAnalysisWiring logs;
+    private final ExtensionWiring logs;
     private final HttpApiServer edge;
     private boolean stopped;
     private final HttpClient client =
@@ -275,7 +276,7 @@ final class HttpServerFixture implements AutoCloseable {
                         loop -> new McpRoutes(
                                 loop,
                                 "1.2.3",
-                                new McpSettings(true, "", RedactionSettings.DEFAULT),
+                                new McpSettings(true, "", RedactionSettings.DEFAULT, () -> McpLogTools.CATALOGUE),
                                 (_, _, _, _) -> {},
                                 waits),
                         loop -> new WebSocketEndpoint(loop, webSockets, buffers, WebSocketMetricsRecorder.NONE)),
@@ -288,8 +289,8 @@ final class HttpServerFixture implements AutoCloseable {
                 1 << 20, 8L << 20, 64, 16 << 10, 64 << 10, headerMillis, bodyMillis, NEVER_MILLIS, 32 << 10);
     }
 
-    static LogAnalysisWiring logs(DataNode node) {
-        return new LogAnalysisWiring(SynapConfig.defaults(), node, Optional.empty());
+    static ExtensionWiring logs(DataNode node) {
+        return new ExtensionWiring(SynapConfig.defaults(), node, Optional.empty());
     }
 
     static CommandServices services(
@@ -298,7 +299,7 @@ final class HttpServerFixture implements AutoCloseable {
             ChangeFeed feed,
             ServerAdmin admin,
             PubSubService pubSub,
-            LogAnalysisWiring logs) {
+            ExtensionWiring logs) {
         return new CommandServices(
                 node,
                 control,

@@ -1,17 +1,15 @@
 package io.synap.server.transport.http;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.protocol.command.Route;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
+import io.synap.server.extension.logs.FakeAiProvider;
 import io.synap.server.lifecycle.InProcessServerFixture;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
-import io.synap.server.logs.FakeAiProvider;
 import io.synap.server.process.RespClient;
 import io.synap.server.transport.http.OpenApiExample.Content;
 import io.synap.server.transport.http.OpenApiExampleClient.Response;
@@ -43,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Sends the examples of the OpenAPI document, and requests that differ from them, to whole servers. Every response must be as the
