@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle.family;
 
+import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.admin.HttpConnectionRegistry;
 import io.synap.server.core.admin.ServerAdmin;
@@ -19,7 +20,6 @@ import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.transport.embedded.EmbeddedCommandProvider;
 import io.synap.server.transport.http.HttpCommandProvider;

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.core.admin.HttpConnectionRegistry;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.command.AccessControl;
@@ -7,7 +8,6 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.node.DataNode;
-import io.synap.extension.http.AccessRecordSink;
 import org.jspecify.annotations.Nullable;
 
 /** What the HTTP server needs to execute commands. Thread-safe. */

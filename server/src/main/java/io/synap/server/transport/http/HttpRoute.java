@@ -71,8 +71,11 @@ public final class HttpRoute {
         return new HttpRoute(spec, both, handler, gate, new Alternative(second, condition));
     }
 
-    Route declared() { return declared; }
-public String command() {
+    Route declared() {
+        return declared;
+    }
+
+    public String command() {
         return spec.name();
     }
 

@@ -1,6 +1,5 @@
 package io.synap.server.transport.http;
 
-import java.util.Set;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Binds the routes that the commands declare to their handlers. Confined to one event loop. */
@@ -43,11 +43,13 @@ public final class HttpRoutes {
     public List<HttpRoute> all() {
         List<HttpRoute> all = new ArrayList<>(bound);
         Set<Route> done = bound.stream().map(HttpRoute::declared).collect(Collectors.toSet());
-List<HttpRoute> aliases = new ArrayList<>();
+        List<HttpRoute> aliases = new ArrayList<>();
         for (CommandSpec command : CommandCatalogue.ALL) {
             for (Route route : command.routes()) {
-                if (done.contains(route)) { continue; }
-RouteHandler own = handlers.get(route);
+                if (done.contains(route)) {
+                    continue;
+                }
+                RouteHandler own = handlers.get(route);
                 all.add(new HttpRoute(
                         command, route, own == null ? RouteHandler.to(commands.handler(command, route)) : own));
                 if (route.hasAlias()) {
