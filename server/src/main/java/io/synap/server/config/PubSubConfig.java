@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.server.data.notify.KeyspaceEventFlags;
+import io.synap.server.core.notify.KeyspaceEventFlags;
 
 /** The section {@code pubsub}: publish and subscribe. */
 @ConfigSection("Publish and subscribe.")

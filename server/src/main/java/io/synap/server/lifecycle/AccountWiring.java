@@ -10,7 +10,7 @@ import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.JwtCodec;
 import io.synap.server.core.account.RecordAccountStore;
 import io.synap.server.core.account.SecretFile;
-import io.synap.server.core.audit.RoomAuditLog;
+import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;

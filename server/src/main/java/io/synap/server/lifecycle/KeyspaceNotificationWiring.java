@@ -4,7 +4,7 @@ import io.netty.channel.EventLoop;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.data.notify.KeyspaceNotificationPublisher;
+import io.synap.server.core.notify.KeyspaceNotificationPublisher;
 import io.synap.server.data.pubsub.PubSubDispatcher;
 import io.synap.server.data.pubsub.PubSubService;
 import io.vertx.core.Vertx;

@@ -13,7 +13,7 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.AccountSync;
 import io.synap.server.core.account.TokenSecretSync;
-import io.synap.server.core.audit.RoomAuditLog;
+import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.ScatterGatherListing;
 import io.synap.server.core.node.DataNode;

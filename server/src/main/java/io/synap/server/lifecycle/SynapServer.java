@@ -11,7 +11,7 @@ import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.audit.RoomAuditLog;
+import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.EventLoopLagMetrics;

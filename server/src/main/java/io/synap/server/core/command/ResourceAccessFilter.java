@@ -7,7 +7,6 @@ import io.synap.protocol.memory.NativeRange;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.queue.InternalQueues;
 import java.util.function.Predicate;
 
 /**

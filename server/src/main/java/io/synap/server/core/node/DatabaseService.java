@@ -13,7 +13,7 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import java.util.Arrays;
 
 /** Several encoded operations that are executed as one. Confined to its owner, which clears and reuses it. */

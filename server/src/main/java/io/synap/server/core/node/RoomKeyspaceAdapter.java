@@ -20,7 +20,7 @@ import io.synap.protocol.operation.OperationWriter;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

@@ -9,7 +9,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.replication.log.RecordBuilder;
 import io.synap.server.core.limit.TransactionSizeLimit;
-import io.synap.server.data.notify.KeyspaceNotificationRecorder;
+import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;

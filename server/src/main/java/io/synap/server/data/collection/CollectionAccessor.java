@@ -8,7 +8,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
 import java.util.random.RandomGenerator;

@@ -6,7 +6,7 @@ import static io.synap.server.data.collection.CollectionAccessor.write;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.ValueType;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;

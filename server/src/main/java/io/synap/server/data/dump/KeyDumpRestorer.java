@@ -20,7 +20,7 @@ import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import java.util.List;

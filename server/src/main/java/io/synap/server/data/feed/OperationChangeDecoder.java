@@ -14,7 +14,7 @@ import io.synap.replication.history.HistoryId;
 import io.synap.replication.log.OperationLogTailer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.feed.ChangeFeedEntry.Detail;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -21,7 +21,7 @@ import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.RoomKeyspaceAdapter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.kv.KvService.Move;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.stream.StreamLimits;
 import java.util.List;
 import java.util.Set;

@@ -10,9 +10,9 @@ import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJson;
-import io.synap.server.transport.http.ContentTypes;
-import io.synap.server.transport.http.EntityTags;
-import io.synap.server.transport.http.HeaderNames;
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.EntityTags;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.HttpRoutes;
 import io.synap.server.transport.http.HttpServerExchange;
 

@@ -1,5 +1,6 @@
 package io.synap.server.data.queue;
 
+import io.synap.server.core.command.InternalQueues;
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;

@@ -27,11 +27,11 @@ import io.synap.server.lifecycle.extension.AnalysisProgressSource;
 import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import io.synap.server.lifecycle.extension.LogTailSource;
 import io.synap.server.lifecycle.extension.WindowSubscriptionSource;
-import io.synap.server.transport.http.CommandEnvelopeRoutes;
+import io.synap.server.transport.http.endpoint.CommandEnvelopeRoutes;
 import io.synap.server.transport.http.ExtensionRoutes;
 import io.synap.server.transport.http.HttpRoutes;
-import io.synap.server.transport.http.PerformanceRoutes;
-import io.synap.server.transport.http.SystemRoutes;
+import io.synap.server.transport.http.endpoint.PerformanceRoutes;
+import io.synap.server.transport.http.endpoint.SystemRoutes;
 import java.util.ArrayList;
 import java.util.List;
 

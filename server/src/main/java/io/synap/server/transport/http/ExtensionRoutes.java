@@ -1,5 +1,7 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.QueryString;
+import io.synap.server.transport.http.header.TrustedProxies;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.buffer.Buffer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,5 +1,8 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.TrustedProxies;
+import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.socket.SharedEphemeralPorts;

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.synap.protocol.error.SynapException;

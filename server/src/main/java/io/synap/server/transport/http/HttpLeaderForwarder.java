@@ -1,5 +1,7 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.command.Route;

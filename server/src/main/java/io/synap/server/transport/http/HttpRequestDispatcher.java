@@ -1,5 +1,9 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.QueryString;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;

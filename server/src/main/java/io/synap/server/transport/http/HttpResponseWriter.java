@@ -1,5 +1,7 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.OriginGuard;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.internal.PlatformDependent;
 import io.synap.extension.http.AccessRecordSink;

@@ -1,5 +1,8 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.QueryString;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.netty.channel.EventLoop;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.dispatch.CommandExecutor;

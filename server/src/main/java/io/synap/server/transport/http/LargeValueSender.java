@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeJsonWriter;
 import io.synap.server.core.value.LargeValueBody;

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.extension.Extension;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;

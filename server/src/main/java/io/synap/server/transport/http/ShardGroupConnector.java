@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.socket.TcpKeepAlive;

@@ -10,7 +10,7 @@ import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.transport.http.HttpCommandCall;
 import io.synap.server.transport.http.HttpServerExchange;
-import io.synap.server.transport.http.QueryString;
+import io.synap.server.transport.http.header.QueryString;
 import java.util.List;
 
 /** The arguments of a request for events, from the path, the query and {@code Last-Event-ID}. */

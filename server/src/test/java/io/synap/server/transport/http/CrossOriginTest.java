@@ -2,6 +2,7 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.transport.http.header.OriginGuard;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.http.HttpResponse;

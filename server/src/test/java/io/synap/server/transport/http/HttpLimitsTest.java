@@ -2,6 +2,7 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.transport.http.header.QueryString;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;

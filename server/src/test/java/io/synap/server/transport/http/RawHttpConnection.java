@@ -2,8 +2,8 @@ package io.synap.server.transport.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.server.transport.http.OpenApiExample.Content;
-import io.synap.server.transport.http.OpenApiExampleClient.Response;
+import io.synap.server.transport.http.openapi.OpenApiExample.Content;
+import io.synap.server.transport.http.openapi.OpenApiExampleClient.Response;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;

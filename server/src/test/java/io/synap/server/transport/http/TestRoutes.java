@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;

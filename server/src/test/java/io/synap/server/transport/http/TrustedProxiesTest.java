@@ -2,6 +2,8 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.TrustedProxies;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;

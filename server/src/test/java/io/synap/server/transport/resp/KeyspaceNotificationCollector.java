@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.data.notify.KeyspaceNotificationPublisher;
+import io.synap.server.core.notify.KeyspaceNotificationPublisher;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,7 +7,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 
 /**

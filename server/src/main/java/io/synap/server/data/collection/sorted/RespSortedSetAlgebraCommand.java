@@ -8,7 +8,7 @@ import io.synap.protocol.resp.DoubleText;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;

@@ -21,7 +21,7 @@ import io.synap.server.data.collection.MultiKeyPop;
 import io.synap.server.data.collection.RangeReplyWriter;
 import io.synap.server.data.collection.RespCollectionScanCommand;
 import io.synap.server.data.collection.RespRandomMemberCommand;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;

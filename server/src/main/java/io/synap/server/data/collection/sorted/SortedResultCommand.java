@@ -10,7 +10,7 @@ import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.LargeOperationBuilder;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
 import io.synap.server.data.collection.SlicedCollectionCommand;
-import io.synap.server.data.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;

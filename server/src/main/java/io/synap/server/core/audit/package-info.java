@@ -1,5 +1,0 @@
-/** The audit log, which is a room that only the server writes to. */
-@NullMarked
-package io.synap.server.core.audit;
-
-import org.jspecify.annotations.NullMarked;

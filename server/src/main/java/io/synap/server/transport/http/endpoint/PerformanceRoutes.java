@@ -1,0 +1,56 @@
+package io.synap.server.transport.http.endpoint;
+
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.core.admin.PerformanceDescriptors;
+import io.synap.server.core.admin.PerformanceFields;
+import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.performance.PerformanceHtmlReport;
+import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.core.value.JsonObjectReader;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+
+/** The routes of the performance monitor. Confined to one event loop. */
+public final class PerformanceRoutes {
+
+    private final PerformanceMonitor monitor;
+
+    public PerformanceRoutes(PerformanceMonitor monitor) {
+        this.monitor = monitor;
+    }
+
+    public void register(HttpRoutes routes) {
+        routes.add(PerformanceDescriptors.REPORT_ROUTE, this::report)
+                .add(ServerDescriptors.SUMMARY_ROUTE, this::summary)
+                .add(ServerDescriptors.THRESHOLDS_ROUTE, this::health);
+    }
+
+    private void summary(HttpServerExchange exchange) {
+        exchange.await(monitor.summary(), all -> exchange.out().any(all));
+    }
+
+    private void health(HttpServerExchange exchange) {
+        boolean mayRead = AccessControl.admits(CommandCatalogue.get("server.metrics"), exchange.identity());
+        exchange.await(
+                monitor.health(),
+                all -> exchange.out().any(mayRead ? all : Map.of("status", Objects.requireNonNull(all.get("status")))));
+    }
+
+    private void report(HttpServerExchange exchange) {
+        switch (Objects.requireNonNullElse(exchange.query().textOrNull(PerformanceFields.FORMAT), "json")) {
+            case "json" ->
+                exchange.await(monitor.report(), all -> exchange.out().any(all));
+            case "html" ->
+                exchange.await(monitor.page(), page -> {
+                    exchange.contentType("text/html; charset=utf-8").out().raw(page.getBytes(StandardCharsets.UTF_8));
+                    exchange.replyHeader(HeaderNames.CONTENT_POLICY, PerformanceHtmlReport.POLICY);
+                });
+            default -> throw JsonObjectReader.invalid("format must be json or html");
+        }
+    }
+}

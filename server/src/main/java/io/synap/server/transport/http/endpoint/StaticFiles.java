@@ -1,0 +1,94 @@
+package io.synap.server.transport.http.endpoint;
+
+import io.synap.server.transport.http.HttpRoute;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.protocol.command.Route;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A web page and its files, from a folder of the class path. A file is read at its first request, not on the event loop, and stays
+ * in memory. Thread-safe.
+ */
+final class StaticFiles {
+    /** A page runs only the server's own files, so a stored value that looks like a script can do nothing. */
+    static final String OWN_FILES_ONLY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
+            + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+    private static final Map<String, String> TYPES =
+            Map.of("html", "text/html", "js", "text/javascript", "css", "text/css", "txt", "text/plain");
+    private static final Pattern NAME = Pattern.compile("[\\w-]{1,64}\\.(" + String.join("|", TYPES.keySet()) + ")");
+
+    private final String folder;
+    private final String policy;
+    /** Only files that exist stay here. */
+    private final Map<String, CompletableFuture<StaticResponseBody>> read = new ConcurrentHashMap<>();
+
+    /**
+     * @param folder relative to this class, with the page as {@code index.html}
+     * @param policy the Content-Security-Policy of the files
+     */
+    StaticFiles(String folder, String policy) {
+        this.folder = folder;
+        this.policy = policy;
+    }
+
+    /** The route of the page at this path, and that of its files at {@code /FOLDER/{file}}. */
+    List<HttpRoute> routes(String path, String summary) {
+        Route files = Route.get("/" + folder + "/{file}")
+                .about("A file of the page at " + path + ".")
+                .answersAs(TYPES.values().stream().sorted().toArray(String[]::new))
+                .withPreconditions();
+        return List.of(page(path, summary), new HttpRoute("server.page", files, this::serveNamed));
+    }
+
+    HttpRoute page(String path, String summary) {
+        Route page = Route.get(path).about(summary).answersAs("text/html").withPreconditions();
+        return new HttpRoute("server.page", page, exchange -> serve(exchange, "index.html"));
+    }
+
+    private void serveNamed(HttpServerExchange exchange) {
+        serve(exchange, exchange.path().substring(exchange.path().lastIndexOf('/') + 1));
+    }
+
+    private void serve(HttpServerExchange exchange, String name) {
+        Matcher parts = NAME.matcher(name);
+        if (!parts.matches()) {
+            throw missing();
+        }
+        String type = TYPES.get(parts.group(1)) + "; charset=utf-8";
+        CompletableFuture<StaticResponseBody> content =
+                read.computeIfAbsent(name, _ -> CompletableFuture.supplyAsync(() -> read(name, type)));
+        var _ = content.whenComplete((_, failure) -> {
+            if (failure != null) {
+                read.remove(name, content);
+            }
+        });
+        exchange.await(content, found -> found.answer(exchange.replyHeader(HeaderNames.CONTENT_POLICY, policy)));
+    }
+
+    private StaticResponseBody read(String name, String type) {
+        try (InputStream in = StaticFiles.class.getResourceAsStream(folder + "/" + name)) {
+            if (in == null) {
+                throw missing();
+            }
+            return new StaticResponseBody(type, in.readAllBytes());
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private static SynapException missing() {
+        return new SynapException(ErrorCode.ROUTE_NOT_FOUND, "the page has no such file");
+    }
+}

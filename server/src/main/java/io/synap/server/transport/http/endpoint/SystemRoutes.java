@@ -1,0 +1,140 @@
+package io.synap.server.transport.http.endpoint;
+
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.admin.AdminFields;
+import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.value.JsonResultEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the console, health checks, metrics, snapshots and backups. Confined to one event loop. */
+public final class SystemRoutes {
+    private static final String SERVICE = "synap";
+    private static final String RESPOND_ASYNC = "respond-async";
+    private static final StaticFiles CONSOLE = new StaticFiles("console", StaticFiles.OWN_FILES_ONLY);
+
+    private final ServerAdmin admin;
+
+    public SystemRoutes(ServerAdmin admin) {
+        this.admin = admin;
+    }
+
+    public void register(HttpRoutes routes) {
+        routes.addAll(CONSOLE.routes("/", "The console."));
+        routes.add(ServerDescriptors.HEALTH_ROUTE, this::health)
+                .add(ServerDescriptors.LIVE_ROUTE, this::live)
+                .add(ServerDescriptors.READY_ROUTE, this::ready)
+                .add(ServerDescriptors.LOKI_READY_ROUTE, this::ready)
+                .add(ServerDescriptors.METRICS_ROUTE, this::metrics)
+                .add(ServerDescriptors.SNAPSHOT_ROUTE, this::snapshot)
+                .add(ServerDescriptors.BACKUP_ROUTE, this::backup)
+                .add(ServerDescriptors.PROFILE_ROUTE, ProfileRoute::record);
+    }
+
+    private void health(HttpServerExchange exchange) {
+        ServerAdmin.Readiness readiness = admin.readiness();
+        JsonResultEncoder out = exchange.out()
+                .beginObject()
+                .name("status")
+                .text("healthy")
+                .name("service")
+                .text(SERVICE)
+                .name("version")
+                .text(admin.version())
+                .name("uptime_ms")
+                .number(admin.uptimeMillis())
+                .name("ready")
+                .flag(readiness.ready());
+        reason(out, readiness);
+        out.endObject();
+    }
+
+    private static void reason(JsonResultEncoder out, ServerAdmin.Readiness readiness) {
+        if (!readiness.reason().isEmpty()) {
+            out.name("reason").text(readiness.reason());
+        }
+    }
+
+    private void live(HttpServerExchange exchange) {
+        exchange.out().beginObject().name("status").text("live").endObject();
+    }
+
+    private void ready(HttpServerExchange exchange) {
+        ServerAdmin.Readiness readiness = admin.readiness();
+        JsonResultEncoder out = exchange.out().beginObject().name("status");
+        if (!readiness.ready()) {
+            exchange.status(503);
+        }
+        out.text(readiness.ready() ? "ready" : "not ready");
+        reason(out, readiness);
+        out.endObject();
+    }
+
+    private void metrics(HttpServerExchange exchange) {
+        String accept = exchange.header(HeaderNames.ACCEPT);
+        exchange.await(admin.scrape(accept == null ? "" : accept), page -> {
+            exchange.contentType(page.contentType());
+            exchange.out().raw(page.text().getBytes(StandardCharsets.UTF_8));
+        });
+    }
+
+    private void snapshot(HttpServerExchange exchange) {
+        run(exchange, null, by -> admin.snapshotNow(by).thenApply(done -> "Snapshot taken"));
+    }
+
+    private void backup(HttpServerExchange exchange) {
+        String name = exchange.query().textOrNull(AdminFields.NAME);
+        if (name == null) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
+        }
+        run(exchange, name, by -> admin.backup(name, by));
+    }
+
+    /** Executes a long operation. The answer is sent at its end, or immediately if the client prefers that. */
+    private static void run(
+            HttpServerExchange exchange,
+            @Nullable String name,
+            Function<OperationRequester, CompletionStage<String>> operation) {
+        OperationRequester by = exchange.requester();
+        if (!prefersAsync(exchange)) {
+            exchange.await(operation.apply(by), report -> {
+                succeeded(exchange, name).name("message").text(report).endObject();
+            });
+            return;
+        }
+        OperationRequester named = by.or(exchange.requestId());
+        CompletableFuture<String> running = operation.apply(named).toCompletableFuture();
+        if (running.isCompletedExceptionally()) {
+            exchange.await(running, report -> {});
+            return;
+        }
+        exchange.status(202).replyHeader(HeaderNames.PREFERENCE_APPLIED, RESPOND_ASYNC);
+        JsonResultEncoder out = succeeded(exchange, name);
+        out.name("message").text("started; completion is published to the room");
+        out.name("request_id").text(named.requestId());
+        out.name("room").text(OperationRequester.requestRoom(named.requestId())).endObject();
+    }
+
+    /** Starts an answer, with the name of what was created if it has one. */
+    private static JsonResultEncoder succeeded(HttpServerExchange exchange, @Nullable String name) {
+        JsonResultEncoder out = exchange.out().beginObject().name("success").flag(true);
+        return name == null ? out : out.name("name").text(name);
+    }
+
+    private static boolean prefersAsync(HttpServerExchange exchange) {
+        String prefer = exchange.header(HeaderNames.PREFER);
+        return prefer != null
+                && Stream.of(prefer.split(",", -1))
+                        .anyMatch(each -> each.strip().equalsIgnoreCase(RESPOND_ASYNC));
+    }
+}

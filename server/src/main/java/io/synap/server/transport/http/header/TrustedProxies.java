@@ -1,0 +1,154 @@
+package io.synap.server.transport.http.header;
+
+import io.netty.util.NetUtil;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.security.CidrRange;
+import io.vertx.core.MultiMap;
+import io.vertx.core.net.SocketAddress;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The proxies that may say for whom they send a request. Immutable.
+ *
+ * <p>Each proxy appends the address of its own client, so the addresses are read from the end: the last one that is no
+ * trusted proxy is the client. A client can write anything before it.
+ */
+public final class TrustedProxies {
+    /** No proxy is trusted. */
+    public static final TrustedProxies NONE = new TrustedProxies(List.of());
+
+    /**
+     * Where a request comes from, as trusted proxies say.
+     *
+     * @param address the address of the client, without a port
+     * @param scheme how the client connected, http or https; null if no proxy says so
+     * @param host the host that the client asked for; null if no proxy says so
+     */
+    record Sender(
+            String address,
+            @Nullable String scheme,
+            @Nullable String host) {}
+
+    private final List<CidrRange> networks;
+
+    /** @param networks IP addresses, and networks such as 10.0.0.0/8 */
+    public TrustedProxies(List<String> networks) {
+        this.networks = networks.stream().map(CidrRange::of).toList();
+    }
+
+    /** Parses an IP address, also in brackets, without asking DNS; null if the text is something else. */
+    static @Nullable InetAddress address(String text) {
+        byte[] bytes = NetUtil.createByteArrayFromIpAddressString(text);
+        try {
+            return bytes == null ? null : InetAddress.getByAddress(bytes);
+        } catch (UnknownHostException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** Whether a connection comes from a trusted proxy. */
+    boolean include(@Nullable SocketAddress peer) {
+        InetAddress address =
+                networks.isEmpty() || peer == null || peer.hostAddress() == null ? null : address(peer.hostAddress());
+        return address != null && include(address);
+    }
+
+    private boolean include(InetAddress address) {
+        return networks.stream().anyMatch(each -> each.contains(address.getHostAddress()));
+    }
+
+    /**
+     * The sender of a request that a trusted proxy has forwarded.
+     *
+     * @param proxy the address of that proxy, which is the sender if the headers name no other
+     * @throws SynapException MALFORMED if the headers can be understood in more than one way, or not at all
+     */
+    Sender sender(MultiMap headers, String proxy) {
+        List<String> forwarded = headers.getAll(HeaderNames.FORWARDED);
+        List<String> addresses = headers.getAll(HeaderNames.FORWARDED_FOR);
+        Sender sender = new Sender(
+                addresses.isEmpty()
+                        ? proxy
+                        : client(List.of(String.join(",", addresses).split(",", -1))),
+                scheme(one(headers, HeaderNames.FORWARDED_PROTO)),
+                one(headers, HeaderNames.FORWARDED_HOST));
+        if (forwarded.isEmpty()) {
+            return sender;
+        }
+        Sender standard = sender(ForwardedHeader.parse(String.join(",", forwarded)));
+        if (!addresses.isEmpty() && !standard.address.equals(sender.address)) {
+            // Most proxies write one of these headers and forward what the client has written into the other.
+            throw unclear("Forwarded and X-Forwarded-For name different clients");
+        }
+        return new Sender(
+                standard.address,
+                standard.scheme == null ? sender.scheme : standard.scheme,
+                standard.host == null ? sender.host : standard.host);
+    }
+
+    private Sender sender(List<Map<String, String>> elements) {
+        List<String> nodes = new ArrayList<>();
+        for (Map<String, String> element : elements) {
+            nodes.add(element.getOrDefault("for", ""));
+        }
+        Map<String, String> ofClient = elements.get(position(nodes));
+        return new Sender(client(nodes), scheme(ofClient.get("proto")), ofClient.get("host"));
+    }
+
+    private String client(List<String> nodes) {
+        return node(nodes.get(position(nodes))).getHostAddress();
+    }
+
+    /** The position of the last address that is no trusted proxy, or else of the first one. */
+    private int position(List<String> nodes) {
+        int at = nodes.size() - 1;
+        while (at > 0 && include(node(nodes.get(at)))) {
+            at--;
+        }
+        return at;
+    }
+
+    /** The address of a node: {@code 192.0.2.1}, {@code 192.0.2.1:80}, {@code 2001:db8::1} or {@code [2001:db8::1]:80}. */
+    private static InetAddress node(String text) {
+        String node = text.strip();
+        int bracket = node.startsWith("[") ? node.indexOf(']') : -1;
+        int colon = node.indexOf(':');
+        if (bracket > 0) {
+            node = node.substring(1, bracket);
+        } else if (colon > 0 && colon == node.lastIndexOf(':')) {
+            node = node.substring(0, colon);
+        }
+        InetAddress address = address(node);
+        if (address == null) {
+            throw unclear("a proxy must name its client by an IP address");
+        }
+        return address;
+    }
+
+    private static @Nullable String scheme(@Nullable String text) {
+        return switch (text) {
+            case null -> null;
+            case "http", "ws" -> "http";
+            case "https", "wss" -> "https";
+            default -> throw unclear("a proxy must name the protocol http or https");
+        };
+    }
+
+    private static @Nullable String one(MultiMap headers, CharSequence name) {
+        List<String> all = headers.getAll(name);
+        if (all.size() > 1 || (all.size() == 1 && all.getFirst().contains(","))) {
+            throw unclear(name + " must have one value");
+        }
+        return all.isEmpty() ? null : all.getFirst().strip();
+    }
+
+    private static SynapException unclear(String reason) {
+        return new SynapException(ErrorCode.MALFORMED, reason);
+    }
+}

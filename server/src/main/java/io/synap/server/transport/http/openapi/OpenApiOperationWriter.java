@@ -1,0 +1,293 @@
+package io.synap.server.transport.http.openapi;
+
+import io.synap.server.transport.http.HttpRoute;
+import io.synap.server.transport.http.header.QueryString;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.Route;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.transport.http.openapi.OpenApiExample.Content;
+import io.synap.server.transport.http.openapi.OpenApiGlossary.Place;
+import io.vertx.core.http.HttpMethod;
+import java.util.List;
+import java.util.Locale;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Writes one route as an operation of the OpenAPI document. Confined to one thread. */
+final class OpenApiOperationWriter {
+    private static final String PROBLEM = "application/problem+json";
+    private static final String BYTES = "application/octet-stream";
+    private static final String FILTERS = "Each field is a filter, also with an operator: `FIELD__ne`, `__gt`,"
+            + " `__gte`, `__lt`, `__lte`, `__in`, `__like`, `__ilike`, `__startswith`, `__endswith`, `__isnull`,"
+            + " `__isnotnull`. ";
+
+    private final HttpRoute route;
+    private final CommandSpec command;
+    private final List<OpenApiExample> examples;
+    private final OpenApiSchemaBuilder fields;
+    private final ObjectNode components;
+    private final ObjectNode operation = JsonNodeFactory.instance.objectNode();
+
+    /** @param components gets the parameters and responses that operations share */
+    OpenApiOperationWriter(
+            HttpRoute route, List<OpenApiExample> examples, OpenApiSchemaBuilder fields, ObjectNode components) {
+        this.route = route;
+        this.command = CommandCatalogue.get(route.command());
+        this.examples = examples;
+        this.fields = fields;
+        this.components = components;
+    }
+
+    ObjectNode write(String tag) {
+        operation.put(
+                "operationId",
+                route.method().name().toLowerCase(Locale.ROOT)
+                        + route.template().replaceAll("[{}]", "").replaceAll("[^A-Za-z0-9]+", "_"));
+        operation.put("summary", route.summary()).putArray("tags").add(tag);
+        if (command.isNamed()) {
+            operation.put("x-synap-command", command.name());
+        }
+        if (route.isPublic()) {
+            operation.put("description", "It needs no login: its path is the secret. It ignores unknown parameters.");
+        } else if (!command.isForEveryone()) {
+            String permission = command.needs().stream().map(Permission::text).collect(Collectors.joining("` and `"));
+            String others = route.query().knows("unknown") ? "It ignores unknown parameters. " : "";
+            operation.put("description", (hasFilters() ? FILTERS : others) + "Permission: `" + permission + "`.");
+        }
+        if (!needsLogin() && !command.name().equals("server.call")) {
+            operation.putArray("security");
+        }
+        addParameters();
+        addBody();
+        addResponses();
+        return operation;
+    }
+
+    private boolean needsLogin() {
+        return !command.has(CommandFlag.NO_AUTH);
+    }
+
+    private boolean hasFilters() {
+        return route.query().knows("field__in")
+                && route.query().fields().stream()
+                        .anyMatch(field -> field.type().kind().equals("any"));
+    }
+
+    private void addParameters() {
+        for (String segment : route.template().split("/", -1)) {
+            if (segment.startsWith("{")) {
+                String name = segment.substring(1, segment.length() - 1);
+                Field known = command.pathVariable(name);
+                parameters()
+                        .add(parameter(
+                                known == null || known.description().isEmpty()
+                                        ? Field.any(name, "")
+                                        : Field.field(name, known.type(), known.description()),
+                                "path",
+                                command.name()));
+            }
+        }
+        route.query().fields().forEach(field -> parameters().add(parameter(field, "query", command.name())));
+        if (route.conditional()) {
+            share("header", "If-Match", "If-None-Match");
+        }
+        if (command.has(CommandTrait.RESPONDS_ASYNC)) {
+            share("header", "Prefer");
+        }
+        boolean isGet = route.method().equals(HttpMethod.GET);
+        if (!isGet && !route.isPublic()) {
+            // Released versions list it here, so programs find it without following a reference.
+            parameters().add(parameter(new Field(DurabilityRequirement.DISK, JsonType.ANY, "", false), "query", ""));
+            share("query", DurabilityRequirement.REPLICAS, DurabilityRequirement.TIMEOUT);
+        }
+        if ((isGet && command.needsData() && !route.changes() && !route.isPublic())
+                || command.has(CommandTrait.SIGN_IN)) {
+            share("query", QueryString.STALE);
+        }
+    }
+
+    private ArrayNode parameters() {
+        return operation.withArrayProperty("parameters");
+    }
+
+    private void share(String in, String... names) {
+        for (String name : names) {
+            components
+                    .withObjectProperty("parameters")
+                    .set(name, parameter(new Field(name, JsonType.ANY, "", false), in, ""));
+            parameters().addObject().put("$ref", "#/components/parameters/" + name);
+        }
+    }
+
+    private ObjectNode parameter(Field field, String in, String scope) {
+        boolean inPath = in.equals("path");
+        // The filters of a list have no type of their own. They compare the field of the response, written as text.
+        boolean isFilter = (!inPath || !field.description().isEmpty())
+                && !scope.isEmpty()
+                && field.type().kind().equals("any");
+        ObjectNode schema = !field.description().isEmpty()
+                ? fields.field(field, true)
+                : fields.glossary.field(field, inPath ? Place.PATH : Place.REQUEST, scope);
+        ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", in);
+        parameter.put("required", field.required());
+        if (schema.has("description")) {
+            parameter.set("description", schema.remove("description"));
+        }
+        parameter.set("schema", isFilter ? schema.removeAll().put("type", "string") : schema);
+        String example =
+                examples.isEmpty() ? null : examples.getFirst().arguments().get(field.name());
+        if (example != null) {
+            boolean isText = schema.path("type").asText().equals("string") || !example.matches("\\d+|true|false");
+            parameter.set(
+                    "example", isText ? TextNode.valueOf(example) : new Content(OpenApiExample.JSON, example).value());
+        }
+        return parameter;
+    }
+
+    private void addBody() {
+        if (route.body() == Route.Body.NONE) {
+            return;
+        }
+        ObjectNode content = operation.objectNode();
+        boolean required = route.body() != Route.Body.JSON;
+        if (!route.body().isOpaque()) {
+            ObjectNode schema = body(route.request(), Place.REQUEST, command.name());
+            if (route.request().isEmpty() && !schema.has("$ref")) {
+                return;
+            }
+            if (route.dialect() == ApiDialect.REST && !schema.has("$ref")) {
+                schema.put("additionalProperties", false);
+            }
+            required |= schema.has("required") || schema.has("$ref");
+            content.putObject(OpenApiExample.JSON).set("schema", schema);
+        }
+        examples.stream()
+                .filter(example -> example.status() < 400)
+                .forEach(example -> addExample(content, example.request().media(), example.request(), example));
+        if (route.body() != Route.Body.JSON) {
+            content.putObject(BYTES).putObject("schema").put("type", "string").put("format", "binary");
+        }
+        operation.putObject("requestBody").put("required", required).set("content", content);
+    }
+
+    /** A request and its response have the same name. */
+    private void addExample(ObjectNode content, String media, Content body, OpenApiExample example) {
+        if (!body.text().isEmpty()) {
+            content.withObjectProperty(media)
+                    .withObjectProperty("examples")
+                    .putObject("example" + (examples.indexOf(example) + 1))
+                    .set("value", body.value());
+        }
+    }
+
+    private void addResponses() {
+        SortedSet<Integer> statuses = new TreeSet<>(List.of(400));
+        examples.forEach(example -> statuses.addAll(example.statuses()));
+        if (statuses.first() >= 400) {
+            statuses.add(route.status());
+        }
+        if (needsLogin()) {
+            statuses.addAll(List.of(401, 403));
+        }
+        if (route.conditional() && route.method().equals(HttpMethod.GET)) {
+            statuses.add(304);
+        }
+        ObjectNode responses = operation.putObject("responses");
+        for (int status : statuses) {
+            // A server that is not ready says so in the usual form.
+            boolean isResult = status < 400 || (status == 503 && command.name().equals("server.health"));
+            List<OpenApiExample> shown = examples.stream()
+                    .filter(example -> example.status() == status)
+                    .toList();
+            String name = Integer.toString(status);
+            ObjectNode response = isResult ? result(status) : error(name);
+            for (OpenApiExample example : shown) {
+                String media = isResult || route.dialect() != ApiDialect.REST
+                        ? example.response().media()
+                        : PROBLEM;
+                if (!media.isEmpty()) {
+                    addExample(response.withObjectProperty("content"), media, example.response(), example);
+                }
+            }
+            responses.set(name, isResult || !shown.isEmpty() ? response : shared(name, response));
+        }
+        responses.set("default", shared("default", error("default")));
+    }
+
+    private ObjectNode result(int status) {
+        ObjectNode response = operation.objectNode();
+        response.put("description", HttpResponseStatus.valueOf(status).reasonPhrase() + ".");
+        if (status == 204 || status == 304) {
+            return response;
+        }
+        if (route.conditional()) {
+            ObjectNode tag = response.putObject("headers").putObject("ETag");
+            tag.put("description", "The version, for If-Match and If-None-Match.");
+            tag.putObject("schema").put("type", "string");
+        }
+        for (String media : route.media()) {
+            ObjectNode content = response.withObjectProperty("content").putObject(media);
+            if (media.endsWith("json")) {
+                content.set("schema", body(route.response(), Place.RESPONSE, command.name()));
+            } else if (media.startsWith("text/")) {
+                content.putObject("schema").put("type", "string");
+            }
+        }
+        return response;
+    }
+
+    private ObjectNode error(String status) {
+        ObjectNode response = operation.objectNode();
+        JsonNode meaning = fields.glossary.field(new Field(status, JsonType.ANY, "", true), Place.RESPONSE, "status");
+        ObjectNode content = response.put(
+                        "description", meaning.path("description").asText())
+                .putObject("content");
+        if (route.dialect() == ApiDialect.REST) {
+            content.putObject(PROBLEM).set("schema", OpenApiGlossary.reference("Problem"));
+        } else {
+            content.putObject(OpenApiExample.JSON).set("schema", OpenApiGlossary.reference("ShortError"));
+        }
+        if (isForShippers()) {
+            // Each protocol of shippers has its own form of errors.
+            List.of(OpenApiExample.JSON, "application/x-protobuf", "text/plain").forEach(content::putObject);
+        }
+        return response;
+    }
+
+    private boolean isForShippers() {
+        return command.family() == CommandFamily.LOGS
+                && route.media().containsAll(List.of(OpenApiExample.JSON, "text/plain"));
+    }
+
+    private JsonNode shared(String status, ObjectNode error) {
+        String form = route.dialect() == ApiDialect.REST ? "Problem" : "ShortError";
+        String name = (isForShippers() ? "ShipperError" : form) + "_" + status;
+        components.withObjectProperty("responses").set(name, error);
+        return operation.objectNode().put("$ref", "#/components/responses/" + name);
+    }
+
+    /** LEGACY */
+    private ObjectNode body(FieldSchema schema, Place place, String scope) {
+        return schema.value() != null
+                        || (!schema.isEmpty()
+                                && !schema.fields().getFirst().description().isEmpty())
+                ? fields.body(schema, place == Place.REQUEST)
+                : fields.glossary.body(schema, place, scope);
+    }
+}

@@ -1,0 +1,46 @@
+package io.synap.server.transport.http.openapi;
+
+import io.synap.server.transport.http.HttpRoute;
+import io.synap.server.transport.http.RouteHandler;
+import io.synap.server.transport.http.endpoint.StaticFiles;
+import io.synap.server.transport.http.endpoint.StaticResponseBody;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Route;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the OpenAPI document of all routes, written at its first request, and the page that shows it. Thread-safe: the event loops of a server have the same routes, and share the document. */
+final class OpenApiRoutes {
+    private static final StaticFiles REFERENCE = new StaticFiles("reference", StaticFiles.OWN_FILES_ONLY);
+
+    private @Nullable CompletableFuture<StaticResponseBody> document;
+
+    /** These routes, and those of the document. */
+    List<HttpRoute> joinedWith(List<HttpRoute> others, String version) {
+        List<HttpRoute> all = new ArrayList<>(others);
+        RouteHandler handler = exchange -> exchange.await(document(all, version), body -> body.answer(exchange));
+        for (String path : List.of("/openapi.json", "/doc", Route.PREFIX + "/openapi.json", Route.PREFIX + "/doc")) {
+            Route route = Route.get(path)
+                    .about("This document.")
+                    .answers(FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The OpenAPI document."))
+                    .answersAs("application/vnd.oai.openapi+json")
+                    .withPreconditions();
+            all.add(new HttpRoute("server.openapi", route, handler));
+        }
+        all.addAll(REFERENCE.routes("/reference", "A page that shows this document, and sends requests."));
+        all.add(REFERENCE.page(Route.PREFIX + "/reference", "The same as /reference."));
+        return all;
+    }
+
+    private synchronized CompletableFuture<StaticResponseBody> document(List<HttpRoute> routes, String version) {
+        if (document == null) {
+            document = CompletableFuture.supplyAsync(
+                    () -> new StaticResponseBody(HeaderNames.OPEN_API, OpenApiGenerator.document(routes, version)));
+        }
+        return document;
+    }
+}

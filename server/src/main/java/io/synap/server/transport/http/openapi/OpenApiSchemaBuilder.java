@@ -1,0 +1,113 @@
+package io.synap.server.transport.http.openapi;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Makes JSON Schemas of fields, and collects the named types to which they refer. Confined to one thread. */
+final class OpenApiSchemaBuilder {
+    final OpenApiGlossary glossary = new OpenApiGlossary();
+
+    private final ObjectNode named = glossary.named();
+
+    /** The named types that occur in a response. They show no limits: a response can have values that no request may have. */
+    private final Set<String> unbounded = new HashSet<>();
+
+    /** The schemas to which the others refer. */
+    ObjectNode named() {
+        return named;
+    }
+
+    ObjectNode body(FieldSchema fields, boolean inRequest) {
+        Field value = fields.value();
+        if (value != null) {
+            return field(value, inRequest);
+        }
+        return inRequest ? object(fields, true) : schema(fields, false);
+    }
+
+    ObjectNode field(Field field, boolean inRequest) {
+        return schema(field.type(), inRequest).put("description", field.description());
+    }
+
+    private ObjectNode schema(JsonType type, boolean inRequest) {
+        return switch (type) {
+            case JsonType.Scalar _ -> ofKind(type);
+            case JsonType.Range range -> inRequest ? bounded(range) : ofKind(type);
+            case JsonType.Choice choice -> choice(choice);
+            case JsonType.ArrayOf array -> ofKind(type).set("items", schema(array.items(), inRequest));
+            case JsonType.MapOf map -> ofKind(type).set("additionalProperties", schema(map.values(), inRequest));
+            case JsonType.AnyOf any -> anyOf(any.alternatives(), inRequest);
+            case FieldSchema fields ->
+                fields.typeName().isEmpty() ? object(fields, inRequest) : namedType(fields, inRequest);
+        };
+    }
+
+    private ObjectNode ofKind(JsonType type) {
+        ObjectNode schema = named.objectNode();
+        // Without a format, generated clients take 32 bits, which hold no time in milliseconds.
+        return switch (type.kind()) {
+            case "any" -> schema;
+            case "integer" -> schema.put("type", "integer").put("format", "int64");
+            case "number" -> schema.put("type", "number").put("format", "double");
+            default -> schema.put("type", type.kind());
+        };
+    }
+
+    private ObjectNode bounded(JsonType.Range range) {
+        boolean isLength = range.kind().equals("string");
+        ObjectNode schema = ofKind(range).put(isLength ? "minLength" : "minimum", range.min());
+        return range.max() == Long.MAX_VALUE ? schema : schema.put(isLength ? "maxLength" : "maximum", range.max());
+    }
+
+    private ObjectNode choice(JsonType.Choice choice) {
+        ObjectNode schema = ofKind(choice);
+        choice.values().forEach(schema.putArray("enum")::add);
+        if (!choice.equals(JsonType.ERROR_CODE)) {
+            return schema;
+        }
+        named.set("ErrorCode", schema);
+        return reference("ErrorCode");
+    }
+
+    private ObjectNode anyOf(List<JsonType> alternatives, boolean inRequest) {
+        JsonType first = alternatives.getFirst();
+        boolean isScalar = first instanceof JsonType.Scalar || first instanceof JsonType.Range;
+        if (isScalar && alternatives.equals(List.of(first, JsonType.NULL))) {
+            return schema(first, inRequest)
+                    .set("type", named.arrayNode().add(first.kind()).add("null"));
+        }
+        ArrayNode all = named.arrayNode();
+        alternatives.forEach(each -> all.add(schema(each, inRequest)));
+        return named.objectNode().set("anyOf", all);
+    }
+
+    private ObjectNode object(FieldSchema fields, boolean inRequest) {
+        ObjectNode schema = ofKind(fields);
+        ObjectNode properties = schema.putObject("properties");
+        for (Field field : fields.fields()) {
+            properties.set(field.name(), field(field, inRequest));
+            if (field.required()) {
+                schema.withArrayProperty("required").add(field.name());
+            }
+        }
+        return schema;
+    }
+
+    private ObjectNode namedType(FieldSchema type, boolean inRequest) {
+        String name = type.typeName();
+        if (inRequest ? !named.has(name) : unbounded.add(name)) {
+            named.set(name, object(type, inRequest));
+        }
+        return reference(name);
+    }
+
+    private ObjectNode reference(String name) {
+        return named.objectNode().put("$ref", "#/components/schemas/" + name);
+    }
+}

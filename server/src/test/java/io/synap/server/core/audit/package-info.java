@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.core.audit;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.synap.server.core.notify;
+
+import org.jspecify.annotations.NullMarked;

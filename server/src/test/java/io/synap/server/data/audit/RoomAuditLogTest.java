@@ -1,0 +1,131 @@
+package io.synap.server.data.audit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EventFields;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.MemoryBudget;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.stream.StreamService;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+final class RoomAuditLogTest {
+    private static final long HOUR_MILLIS = 3_600_000;
+
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    private final DataNode node = new DataNode(
+            engine,
+            null,
+            false,
+            new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+            Clock.systemUTC(),
+            new SplittableRandom(1));
+    private final NativeByteString room = new NativeByteString();
+
+    @AfterEach
+    void close() {
+        engine.close();
+    }
+
+    @Test
+    void equalEventsAreCounted() {
+        try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
+            for (int i = 0; i < 50; i++) {
+                log.record("login.failed", "ann", "10.0.0.1", Map.of());
+            }
+            log.record("login.failed", "ann", "10.0.0.2", Map.of());
+            log.record("user.created", "root", "10.0.0.3", Map.of("name", "bob"));
+        }
+        assertThat(events())
+                .containsExactly(
+                        "login.failed ann {\"address\":\"10.0.0.1\"}",
+                        "login.failed ann {\"address\":\"10.0.0.2\"}",
+                        "user.created root {\"address\":\"10.0.0.3\",\"name\":\"bob\"}",
+                        "login.failed ann {\"address\":\"10.0.0.1\",\"count\":49}");
+    }
+
+    @Test
+    void aReplicaWritesEventsToTheServersLog() {
+        Logger logger = (Logger) LoggerFactory.getLogger(RoomAuditLog.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.addAppender(lines);
+        node.become(ReplicationRole.REPLICA);
+        try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
+            log.record("login.failed", "ann", "10.0.0.1", Map.of("reason", "unknown"));
+            log.record("login.failed", "ann", "10.0.0.1", Map.of("reason", "unknown"));
+        } finally {
+            logger.detachAppender(lines);
+        }
+        assertThat(lines.list)
+                .hasSize(2)
+                .allSatisfy(line -> assertThat(line.getFormattedMessage()).isEqualTo("audit: login.failed"));
+        assertThat(lines.list.getLast().getKeyValuePairs())
+                .extracting(pair -> pair.key + "=" + pair.value)
+                .containsExactly("reason=unknown", "user=ann", "address=10.0.0.1", "count=1");
+        assertThat(node.engine().usedBytes()).isZero();
+    }
+
+    @Test
+    void theLogIsBoundedAndOnlyTheServerWritesToIt() {
+        try (RoomAuditLog log = new RoomAuditLog(node, "audit", 3, HOUR_MILLIS)) {
+            for (int i = 0; i < 10; i++) {
+                log.record("login.failed", "user" + i, "10.0.0.1", Map.of());
+            }
+        }
+        assertThat(events()).hasSize(3).last().asString().startsWith("login.failed user9");
+        StreamService client = new StreamService(node.newAccess(), 1000);
+        assertThatThrownBy(() -> client.delete(room.set("audit".getBytes(StandardCharsets.UTF_8))))
+                .isInstanceOf(SynapException.class)
+                .hasMessageContaining("only the server");
+        assertThatThrownBy(() -> client.beginAppend(room, true)).isInstanceOf(SynapException.class);
+    }
+
+    private static String text(EventFieldCursor event, int field) {
+        assertThat(event.seek(field)).isTrue();
+        return new String(RawMemory.toArray(event.valueAddress(), event.valueLength()), StandardCharsets.UTF_8);
+    }
+
+    /** Name, user and data of each event. */
+    private List<String> events() {
+        List<String> events = new ArrayList<>();
+        StreamService streams = new StreamService(node.newAccess(), 1000);
+        try {
+            StreamRoom found = Objects.requireNonNull(streams.open(room.set("audit".getBytes(StandardCharsets.UTF_8))));
+            EventFieldCursor cursor = new EventFieldCursor();
+            for (long offset = found.firstOffset(); offset < found.nextOffset(); offset++) {
+                long event = found.event(offset);
+                events.add(Stream.of(EventFields.EVENT, EventFields.USER_ID, EventFields.DATA)
+                        .map(field -> text(cursor.of(event), field))
+                        .collect(Collectors.joining(" ")));
+            }
+        } finally {
+            streams.close();
+        }
+        return events;
+    }
+}

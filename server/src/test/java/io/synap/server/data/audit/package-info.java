@@ -1,0 +1,4 @@
+@NullMarked
+package io.synap.server.data.audit;
+
+import org.jspecify.annotations.NullMarked;

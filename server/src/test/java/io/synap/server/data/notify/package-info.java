@@ -1,4 +1,0 @@
-@NullMarked
-package io.synap.server.data.notify;
-
-import org.jspecify.annotations.NullMarked;
