@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -180,11 +181,12 @@ final class HttpWiring implements ServerAdmin {
         McpSettings tools = new McpSettings(
                 config.logs().enabled(), logs.links().publicUrl(), logs.redaction(), () -> McpLogTools.CATALOGUE);
         McpLongPollRegistry waits = new McpLongPollRegistry();
+OpenApiRoutes openApi = new OpenApiRoutes(ServerVersion.current());
         return List.of(
                 loop -> new SseRoutes(loop, events, metrics),
                 loop -> new McpRoutes(loop, ServerVersion.current(), tools, telemetry.mcp()::record, waits),
                 loop -> new WebSocketEndpoint(
-                        loop, sockets, buffers, new WebSocketMetricsWiring(telemetry.newWebSocketCounters())));
+                        loop, sockets, buffers, new WebSocketMetricsWiring(telemetry.newWebSocketCounters())), _ -> openApi);
     }
 
     private long stallMillis() {

@@ -1,5 +1,6 @@
 package io.synap.server.data.stream;
 
+import static io.synap.protocol.operation.SharedGroupOperation.Config.MILLIS_MAX;
 import static io.synap.protocol.command.CommonFields.CREATED_AT;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -40,15 +41,15 @@ public final class ConsumerGroupFields {
                     "lease_ms",
                     "How long a consumer has for an event. 0 is no limit for a group, and the group's setting for one"
                             + " request.")
-            .range(0, 31_622_400_000L);
+            .range(0, MILLIS_MAX);
     public static final Field MAX_DELIVERIES = integer(
                     "max_deliveries",
                     "The failed deliveries after which an event becomes a dead letter; 0 for no limit.")
             .range(0, Integer.MAX_VALUE);
     public static final Field BACKOFF_MIN_MS =
-            integer("backoff_min_ms", "The first backoff; 0 for none.").range(0, 31_622_400_000L);
+            integer("backoff_min_ms", "The first backoff; 0 for none.").range(0, MILLIS_MAX);
     public static final Field BACKOFF_MAX_MS =
-            integer("backoff_max_ms", "The longest backoff.").range(0, 31_622_400_000L);
+            integer("backoff_max_ms", "The longest backoff.").range(0, MILLIS_MAX);
     public static final Field PROTECTS_EVENTS =
             flag("protects_events", "Retention keeps an event until the group is done with it.");
     public static final Field PENDING_MAX = integer("pending_max", "The most events that are delivered and not done.")
@@ -61,9 +62,9 @@ public final class ConsumerGroupFields {
     public static final Field MEMBER_ID = string("member_id", "The name of the member.");
     public static final Field SESSION_TIMEOUT_SECS = integer("session_timeout_secs", "The same in seconds.");
     public static final Field DELAY_MS =
-            integer("delay_ms", "The time until it is delivered again.").range(0, 31_622_400_000L);
+            integer("delay_ms", "The time until it is delivered again.").range(0, MILLIS_MAX);
     public static final Field EXTEND_LEASE_MS =
-            integer("lease_ms", "The new lease, which starts now.").range(1, 31_622_400_000L);
+            integer("lease_ms", "The new lease, which starts now.").range(1, MILLIS_MAX);
     public static final Field OFFSETS =
             array("offsets", INTEGER, "The offsets of the dead letters, in place of a filter.");
     public static final Field RESUME = flag("resume", "Continue a redrive that has stopped.");

@@ -9,7 +9,7 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /** Compresses replies. Stateless. */
-final class Gzip {
+public final class Gzip {
     private Gzip() {}
 
     /**
@@ -25,7 +25,7 @@ final class Gzip {
         return isAccepted(exchange);
     }
 
-    static boolean isAccepted(HttpServerExchange exchange) {
+    public static boolean isAccepted(HttpServerExchange exchange) {
         String accepted = exchange.header(HeaderNames.ACCEPT_ENCODING);
         return accepted != null && accepts(accepted);
     }
@@ -41,7 +41,7 @@ final class Gzip {
     }
 
     /** Takes milliseconds for each megabyte, so it must not run on an event loop. */
-    static Buffer compress(Buffer plain) {
+    public static Buffer compress(Buffer plain) {
         ByteArrayOutputStream compressed = new ByteArrayOutputStream(plain.length() / 4);
         try (GZIPOutputStream out = new FastGzip(compressed)) {
             out.write(plain.getBytes());

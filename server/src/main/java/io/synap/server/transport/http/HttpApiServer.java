@@ -2,7 +2,6 @@ package io.synap.server.transport.http;
 
 import io.synap.server.transport.http.header.OriginGuard;
 import io.synap.server.transport.http.header.TrustedProxies;
-import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.socket.SharedEphemeralPorts;
@@ -64,9 +63,8 @@ public final class HttpApiServer {
     public static Future<HttpApiServer> start(Vertx vertx, Setup setup) {
         int port = SharedEphemeralPorts.orFree(setup.port());
         AtomicInteger actualPort = new AtomicInteger();
-        OpenApiRoutes openApi = new OpenApiRoutes();
         DeploymentOptions options = new DeploymentOptions().setInstances(setup.loops());
-        return vertx.deployVerticle(() -> new HttpVerticle(setup, port, actualPort, openApi), options)
+        return vertx.deployVerticle(() -> new HttpVerticle(setup, port, actualPort), options)
                 .map(deployment -> new HttpApiServer(vertx, deployment, actualPort.get()));
     }
 

@@ -20,7 +20,7 @@ public interface HttpCommandProvider {
 
     HttpConnectionRegistry clients();
 
-    ServerAdmin admin();
+    
 
     /** Registers the handlers of all commands on an event loop, and returns their routes. */
     HttpRoutes routes(CommandExecutor loop, CommandMetricsRecorder metrics);

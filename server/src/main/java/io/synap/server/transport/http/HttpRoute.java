@@ -165,7 +165,7 @@ public final class HttpRoute {
         return method.equals(second.method) && matches(second.template());
     }
 
-    boolean matches(String path) {
+    public boolean matches(String path) {
         String[] own = template().split("/", -1);
         String[] parts = path.split("/", -1);
         if (own.length != parts.length) {

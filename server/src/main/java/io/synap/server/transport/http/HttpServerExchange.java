@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.header.RequestHeaderReader;
 import io.synap.server.transport.http.header.ContentTypes;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.QueryString;
@@ -59,7 +60,7 @@ public final class HttpServerExchange extends PendingReply {
     /** Whether the client was told to send its body. */
     boolean continued;
 
-    DurabilityRequirement durability = DurabilityRequirement.DEFAULT;
+    public DurabilityRequirement durability = DurabilityRequirement.DEFAULT;
     /** The page that has sent the request and may read the answer; null if no page has. */
     @Nullable
     String origin;
@@ -138,9 +139,7 @@ public final class HttpServerExchange extends PendingReply {
 
     /** The value of a header. The values of a repeated header are joined by commas. */
     public @Nullable String header(CharSequence name) {
-        String first = request.getHeader(name);
-        List<String> all = first == null ? List.of() : request.headers().getAll(name);
-        return all.size() > 1 ? String.join(", ", all) : first;
+return RequestHeaderReader.joined(request, name);
     }
 
     /** The IP address of the client. Behind a trusted proxy it is the one that the proxy names. */
@@ -201,18 +200,12 @@ public final class HttpServerExchange extends PendingReply {
      * @throws SynapException INVALID_ARGUMENT if the user id is invalid
      */
     public OperationRequester requester() {
-        String id = request.getHeader(HeaderNames.REQUEST_ID);
-        String user = request.getHeader(HeaderNames.USER_ID);
-        if (user != null && !RequestIdGenerator.isValid(user)) {
-            throw JsonObjectReader.invalid("X-User-Id is 1 to 128 letters, digits and -_.:/+=@");
-        }
-        return new OperationRequester(id != null && RequestIdGenerator.isValid(id) ? id : "", user == null ? "" : user);
+return RequestHeaderReader.requester(request);
     }
 
     @Override
     protected @Nullable String sentTraceparent() {
-        String sent = request.getHeader(HeaderNames.TRACEPARENT);
-        return sent == null || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1 ? null : sent;
+return RequestHeaderReader.traceparent(request);
     }
 
     HttpRoute route() {
@@ -417,7 +410,7 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
-    protected void onDisconnect(Runnable action) {
+    public void onDisconnect(Runnable action) {
         // With HTTP/2, the stream of a request closes after each reply.
         request.response().closeHandler(closed -> {
             if (!request.response().ended()) {

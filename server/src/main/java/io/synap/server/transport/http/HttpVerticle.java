@@ -1,6 +1,5 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.netty.channel.EventLoop;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -29,14 +28,12 @@ final class HttpVerticle extends VerticleBase {
     private final HttpApiServer.Setup setup;
     private final int port;
     private final AtomicInteger actualPort;
-    private final OpenApiRoutes openApi;
     private List<SubscriptionTransport> live = List.of();
 
-    HttpVerticle(HttpApiServer.Setup setup, int port, AtomicInteger actualPort, OpenApiRoutes openApi) {
+    HttpVerticle(HttpApiServer.Setup setup, int port, AtomicInteger actualPort) {
         this.setup = setup;
         this.port = port;
         this.actualPort = actualPort;
-        this.openApi = openApi;
     }
 
     @Override
@@ -61,7 +58,6 @@ final class HttpVerticle extends VerticleBase {
             routes = each.joinedWith(routes, declared.subscriptions());
             upgrades.addAll(each.upgrades(declared.subscriptions()));
         }
-        routes = openApi.joinedWith(routes, services.admin().version());
         HttpResponseWriter replies =
                 new HttpResponseWriter(context, limits.gzipBytesMin(), setup.metrics(), services.newAccessRecordSink());
         HttpRequestDispatcher dispatcher = new HttpRequestDispatcher(

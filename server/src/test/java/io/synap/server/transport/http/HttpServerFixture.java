@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.synap.server.transport.http.header.OriginGuard;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.synap.engine.EngineOptions;
@@ -260,6 +261,7 @@ final class HttpServerFixture implements AutoCloseable {
         CommandServices services = services(node, control, feed, admin, pubSub, logs);
         logs.open(services, AuditLog.NONE, vertx, false);
         McpLongPollRegistry waits = new McpLongPollRegistry();
+OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
         HttpApiServer.Setup setup = new HttpApiServer.Setup(
                 "127.0.0.1",
                 0,
@@ -281,7 +283,7 @@ final class HttpServerFixture implements AutoCloseable {
                                 new McpSettings(true, "", RedactionSettings.DEFAULT, () -> McpLogTools.CATALOGUE),
                                 (_, _, _, _) -> {},
                                 waits),
-                        loop -> new WebSocketEndpoint(loop, webSockets, buffers, WebSocketMetricsRecorder.NONE)),
+                        loop -> new WebSocketEndpoint(loop, webSockets, buffers, WebSocketMetricsRecorder.NONE), _ -> openApi),
                 Math.max(events.stallMillis(), webSockets.stallMillis()));
         edge = join(HttpApiServer.start(vertx, setup));
     }

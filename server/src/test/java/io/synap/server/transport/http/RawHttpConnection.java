@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  * A connection of HTTP/1.1 to a server of this machine. For thousands of small requests, the client of the JDK takes as much
  * processor time as the server. Confined to one thread.
  */
-final class RawHttpConnection implements AutoCloseable {
+public final class RawHttpConnection implements AutoCloseable {
     /** Far below the time after which a server closes an idle connection. */
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
@@ -29,7 +29,7 @@ final class RawHttpConnection implements AutoCloseable {
     private final InputStream in;
     private long usedNanos = System.nanoTime();
 
-    RawHttpConnection(String server) throws IOException {
+    public RawHttpConnection(String server) throws IOException {
         this.server = server;
         socket = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(server.replaceFirst(".*:", "")));
         socket.setSoTimeout(60_000);
@@ -38,12 +38,12 @@ final class RawHttpConnection implements AutoCloseable {
     }
 
     /** Whether it can carry another request to this server. */
-    boolean leadsTo(String other) {
+    public boolean leadsTo(String other) {
         return server.equals(other) && !socket.isClosed() && System.nanoTime() - usedNanos < IDLE_NANOS_MAX;
     }
 
     /** Sends a whole request. A stream of events is read up to its first data. */
-    Response send(String request) throws IOException {
+    public Response send(String request) throws IOException {
         boolean staysOpen = false;
         try {
             socket.getOutputStream().write(request.getBytes(UTF_8));

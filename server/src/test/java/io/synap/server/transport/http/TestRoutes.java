@@ -24,14 +24,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** The routes and commands without a server. */
-final class TestRoutes {
+public final class TestRoutes {
     private TestRoutes() {}
 
     /** Those of an event loop, but for what WebSockets and server-sent events add. */
-    static List<HttpRoute> all() {
+    public static List<HttpRoute> all() {
         DataNode node = newNode();
         CommandExecutor loop = newLoop(node);
-        return new OpenApiRoutes().joinedWith(families(node, loop).routes().all(), "1.2.3");
+        return new OpenApiRoutes("1.2.3").joinedWith(families(node, loop).routes().all(), List.of());
     }
 
     static List<SubscriptionRoute> livePaths() {

@@ -20,9 +20,9 @@ import java.util.regex.Pattern;
  * A web page and its files, from a folder of the class path. A file is read at its first request, not on the event loop, and stays
  * in memory. Thread-safe.
  */
-final class StaticFiles {
+public final class StaticFiles {
     /** A page runs only the server's own files, so a stored value that looks like a script can do nothing. */
-    static final String OWN_FILES_ONLY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
+    public static final String OWN_FILES_ONLY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
             + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     private static final Map<String, String> TYPES =
@@ -35,16 +35,16 @@ final class StaticFiles {
     private final Map<String, CompletableFuture<StaticResponseBody>> read = new ConcurrentHashMap<>();
 
     /**
-     * @param folder relative to this class, with the page as {@code index.html}
+     * @param folder relative to {@link HttpRoute}, with the page as {@code index.html}
      * @param policy the Content-Security-Policy of the files
      */
-    StaticFiles(String folder, String policy) {
+    public StaticFiles(String folder, String policy) {
         this.folder = folder;
         this.policy = policy;
     }
 
     /** The route of the page at this path, and that of its files at {@code /FOLDER/{file}}. */
-    List<HttpRoute> routes(String path, String summary) {
+    public List<HttpRoute> routes(String path, String summary) {
         Route files = Route.get("/" + folder + "/{file}")
                 .about("A file of the page at " + path + ".")
                 .answersAs(TYPES.values().stream().sorted().toArray(String[]::new))
@@ -52,7 +52,7 @@ final class StaticFiles {
         return List.of(page(path, summary), new HttpRoute("server.page", files, this::serveNamed));
     }
 
-    HttpRoute page(String path, String summary) {
+    public HttpRoute page(String path, String summary) {
         Route page = Route.get(path).about(summary).answersAs("text/html").withPreconditions();
         return new HttpRoute("server.page", page, exchange -> serve(exchange, "index.html"));
     }
@@ -78,7 +78,7 @@ final class StaticFiles {
     }
 
     private StaticResponseBody read(String name, String type) {
-        try (InputStream in = StaticFiles.class.getResourceAsStream(folder + "/" + name)) {
+        try (InputStream in = HttpRoute.class.getResourceAsStream(folder + "/" + name)) {
             if (in == null) {
                 throw missing();
             }

@@ -8,14 +8,14 @@ import io.vertx.core.buffer.Buffer;
 import java.util.zip.CRC32C;
 
 /** A static response body. It is compressed once, and not sent to a client that has it. Immutable. */
-final class StaticResponseBody {
+public final class StaticResponseBody {
     private final CharSequence type;
     private final byte[] plain;
     private final byte[] compressed;
     private final long version;
 
     /** Compresses, so it must not run on an event loop. */
-    StaticResponseBody(CharSequence type, byte[] plain) {
+    public StaticResponseBody(CharSequence type, byte[] plain) {
         this.type = type;
         this.plain = plain;
         this.compressed = Gzip.compress(Buffer.buffer(plain)).getBytes();
@@ -24,7 +24,7 @@ final class StaticResponseBody {
         this.version = (long) plain.length << Integer.SIZE | checksum.getValue();
     }
 
-    void answer(HttpServerExchange exchange) {
+    public void answer(HttpServerExchange exchange) {
         boolean compresses = Gzip.isAccepted(exchange);
         String form = compresses ? "-gzip" : "";
         exchange.version(version, form)

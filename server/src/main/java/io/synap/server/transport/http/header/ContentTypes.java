@@ -10,7 +10,7 @@ public final class ContentTypes {
 
     private ContentTypes() {}
 
-    static boolean isJson(String type) {
+    public static boolean isJson(String type) {
         String essence = essence(type);
         return essence.equals(JSON) || essence.endsWith("+json");
     }
@@ -19,7 +19,7 @@ public final class ContentTypes {
      * Whether a body of this type may be JSON on a route that accepts only JSON. Types that clients send by default are
      * accepted: curl sends the type of forms, fetch that of text.
      */
-    static boolean mayBeJson(String type) {
+    public static boolean mayBeJson(String type) {
         return isJson(type)
                 || switch (essence(type)) {
                     case "text/plain", "application/x-www-form-urlencoded", BYTES -> true;
@@ -28,7 +28,7 @@ public final class ContentTypes {
     }
 
     /** Whether the type names a charset that JSON must not have: any but UTF-8 and its subset ASCII. */
-    static boolean hasForeignCharset(String type) {
+    public static boolean hasForeignCharset(String type) {
         int at = type.toLowerCase(Locale.ROOT).indexOf("charset=");
         if (at < 0) {
             return false;

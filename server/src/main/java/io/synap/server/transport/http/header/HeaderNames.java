@@ -11,14 +11,14 @@ public final class HeaderNames {
             HttpHeaders.createOptimized("application/vnd.oai.openapi+json;version=3.1");
     public static final CharSequence EVENTS = HttpHeaders.createOptimized("text/event-stream");
     public static final CharSequence CACHE_CONTROL = HttpHeaders.CACHE_CONTROL;
-    static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
+    public static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
     /** Caches may store the answer, but must check its entity tag before each use. */
-    static final CharSequence NO_CACHE = HttpHeaders.createOptimized("no-cache");
+    public static final CharSequence NO_CACHE = HttpHeaders.createOptimized("no-cache");
 
-    static final CharSequence DATE = HttpHeaders.DATE;
-    static final CharSequence VARY = HttpHeaders.VARY;
-    static final CharSequence BY_ORIGIN = HttpHeaders.createOptimized("origin");
-    static final CharSequence BY_TYPE_AND_ORIGIN = HttpHeaders.createOptimized("accept, origin");
+    public static final CharSequence DATE = HttpHeaders.DATE;
+    public static final CharSequence VARY = HttpHeaders.VARY;
+    public static final CharSequence BY_ORIGIN = HttpHeaders.createOptimized("origin");
+    public static final CharSequence BY_TYPE_AND_ORIGIN = HttpHeaders.createOptimized("accept, origin");
     /** For event streams: proxies that compress an answer would delay it. */
     public static final CharSequence LIVE = HttpHeaders.createOptimized("no-store, no-transform");
 
@@ -26,101 +26,101 @@ public final class HeaderNames {
     public static final CharSequence NGINX_BUFFERING = HttpHeaders.createOptimized("x-accel-buffering");
 
     public static final CharSequence NO = HttpHeaders.createOptimized("no");
-    static final CharSequence AUTHORIZATION = HttpHeaders.AUTHORIZATION;
-    static final CharSequence AUTHENTICATE = HttpHeaders.createOptimized("www-authenticate");
+    public static final CharSequence AUTHORIZATION = HttpHeaders.AUTHORIZATION;
+    public static final CharSequence AUTHENTICATE = HttpHeaders.createOptimized("www-authenticate");
     /** Not Basic too, because a browser would open a dialog of its own for it. */
-    static final CharSequence BEARER = HttpHeaders.createOptimized("Bearer realm=\"synap\"");
+    public static final CharSequence BEARER = HttpHeaders.createOptimized("Bearer realm=\"synap\"");
 
     public static final CharSequence ACCEPT = HttpHeaders.ACCEPT;
     public static final CharSequence IF_MATCH = HttpHeaders.IF_MATCH;
     public static final CharSequence IF_NONE_MATCH = HttpHeaders.IF_NONE_MATCH;
     public static final CharSequence LOCATION = HttpHeaders.LOCATION;
 
-    static final CharSequence HOST = HttpHeaders.HOST;
-    static final CharSequence FORWARDED = HttpHeaders.createOptimized("forwarded");
-    static final CharSequence FORWARDED_FOR = HttpHeaders.createOptimized("x-forwarded-for");
-    static final CharSequence FORWARDED_PROTO = HttpHeaders.createOptimized("x-forwarded-proto");
-    static final CharSequence FORWARDED_HOST = HttpHeaders.createOptimized("x-forwarded-host");
+    public static final CharSequence HOST = HttpHeaders.HOST;
+    public static final CharSequence FORWARDED = HttpHeaders.createOptimized("forwarded");
+    public static final CharSequence FORWARDED_FOR = HttpHeaders.createOptimized("x-forwarded-for");
+    public static final CharSequence FORWARDED_PROTO = HttpHeaders.createOptimized("x-forwarded-proto");
+    public static final CharSequence FORWARDED_HOST = HttpHeaders.createOptimized("x-forwarded-host");
     /** The token of a cluster member that forwards a request. */
-    static final CharSequence MEMBER = HttpHeaders.createOptimized("x-synap-member");
+    public static final CharSequence MEMBER = HttpHeaders.createOptimized("x-synap-member");
 
     /** Whether a request was forwarded by two members, so that it must not be forwarded again. */
-    static final CharSequence FORWARDED_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
+    public static final CharSequence FORWARDED_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
 
     /** How often a request was forwarded from one group to another one. */
-    static final CharSequence GROUP_HOPS = HttpHeaders.createOptimized("x-synap-groups-passed");
+    public static final CharSequence GROUP_HOPS = HttpHeaders.createOptimized("x-synap-groups-passed");
 
     /** How long a request has waited for messages in the groups that have forwarded it. */
-    static final CharSequence WAITED_MILLIS = HttpHeaders.createOptimized("x-synap-waited-ms");
+    public static final CharSequence WAITED_MILLIS = HttpHeaders.createOptimized("x-synap-waited-ms");
 
     /** Marks a WebSocket that another group has opened for one of its clients. */
-    static final CharSequence LINK = HttpHeaders.createOptimized("x-synap-link");
+    public static final CharSequence LINK = HttpHeaders.createOptimized("x-synap-link");
 
-    static final CharSequence ORIGIN = HttpHeaders.ORIGIN;
-    static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
-    static final CharSequence FETCH_DESTINATION = HttpHeaders.createOptimized("sec-fetch-dest");
-    static final CharSequence REQUEST_METHOD = HttpHeaders.ACCESS_CONTROL_REQUEST_METHOD;
-    static final CharSequence REQUEST_HEADERS = HttpHeaders.ACCESS_CONTROL_REQUEST_HEADERS;
-    static final CharSequence ALLOW_ORIGIN = HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN;
-    static final CharSequence ALLOW_CREDENTIALS = HttpHeaders.ACCESS_CONTROL_ALLOW_CREDENTIALS;
-    static final CharSequence ALLOW_METHODS = HttpHeaders.ACCESS_CONTROL_ALLOW_METHODS;
-    static final CharSequence ALLOW_HEADERS = HttpHeaders.ACCESS_CONTROL_ALLOW_HEADERS;
-    static final CharSequence MAX_AGE = HttpHeaders.ACCESS_CONTROL_MAX_AGE;
-    static final CharSequence EXPOSE_HEADERS = HttpHeaders.ACCESS_CONTROL_EXPOSE_HEADERS;
+    public static final CharSequence ORIGIN = HttpHeaders.ORIGIN;
+    public static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
+    public static final CharSequence FETCH_DESTINATION = HttpHeaders.createOptimized("sec-fetch-dest");
+    public static final CharSequence REQUEST_METHOD = HttpHeaders.ACCESS_CONTROL_REQUEST_METHOD;
+    public static final CharSequence REQUEST_HEADERS = HttpHeaders.ACCESS_CONTROL_REQUEST_HEADERS;
+    public static final CharSequence ALLOW_ORIGIN = HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN;
+    public static final CharSequence ALLOW_CREDENTIALS = HttpHeaders.ACCESS_CONTROL_ALLOW_CREDENTIALS;
+    public static final CharSequence ALLOW_METHODS = HttpHeaders.ACCESS_CONTROL_ALLOW_METHODS;
+    public static final CharSequence ALLOW_HEADERS = HttpHeaders.ACCESS_CONTROL_ALLOW_HEADERS;
+    public static final CharSequence MAX_AGE = HttpHeaders.ACCESS_CONTROL_MAX_AGE;
+    public static final CharSequence EXPOSE_HEADERS = HttpHeaders.ACCESS_CONTROL_EXPOSE_HEADERS;
     /** The headers of answers that a page may read in addition to the standard ones. */
-    static final CharSequence EXPOSED = HttpHeaders.createOptimized(
+    public static final CharSequence EXPOSED = HttpHeaders.createOptimized(
             "etag, x-synap-version, x-synap-replicas, x-request-id, retry-after, ratelimit, ratelimit-policy,"
                     + " preference-applied, allow");
 
-    static final CharSequence TRUE = HttpHeaders.createOptimized("true");
-    static final CharSequence EXPECT = HttpHeaders.EXPECT;
-    static final CharSequence VIA = HttpHeaders.createOptimized("via");
-    static final CharSequence TRANSFER_ENCODING = HttpHeaders.TRANSFER_ENCODING;
-    static final CharSequence CONTENT_ENCODING = HttpHeaders.CONTENT_ENCODING;
-    static final CharSequence CONTENT_RANGE = HttpHeaders.CONTENT_RANGE;
-    static final CharSequence PROBLEM = HttpHeaders.createOptimized("application/problem+json");
-    static final CharSequence CONTENT_TYPE = HttpHeaders.CONTENT_TYPE;
-    static final CharSequence CONTENT_LENGTH = HttpHeaders.CONTENT_LENGTH;
-    static final CharSequence TRACEPARENT = HttpHeaders.createOptimized(Tracing.HEADER);
-    static final CharSequence REQUEST_ID = HttpHeaders.createOptimized("x-request-id");
-    static final CharSequence USER_ID = HttpHeaders.createOptimized("x-user-id");
-    static final CharSequence PREFER = HttpHeaders.createOptimized("prefer");
-    static final CharSequence PREFERENCE_APPLIED = HttpHeaders.createOptimized("preference-applied");
-    static final CharSequence VERSION = HttpHeaders.createOptimized("x-synap-version");
-    static final CharSequence REPLICAS = HttpHeaders.createOptimized("x-synap-replicas");
-    static final CharSequence REPLICAS_TIMEOUT = HttpHeaders.createOptimized("x-synap-replicas-timeout-ms");
-    static final CharSequence DURABILITY = HttpHeaders.createOptimized("x-synap-durability");
-    static final CharSequence ETAG = HttpHeaders.ETAG;
-    static final CharSequence ALLOW = HttpHeaders.ALLOW;
-    static final CharSequence RETRY_AFTER = HttpHeaders.createOptimized("retry-after");
-    static final CharSequence RATE_LIMIT = HttpHeaders.createOptimized("ratelimit");
-    static final CharSequence RATE_LIMIT_POLICY = HttpHeaders.createOptimized("ratelimit-policy");
-    static final CharSequence SNIFF = HttpHeaders.createOptimized("x-content-type-options");
-    static final CharSequence NO_SNIFF = HttpHeaders.createOptimized("nosniff");
+    public static final CharSequence TRUE = HttpHeaders.createOptimized("true");
+    public static final CharSequence EXPECT = HttpHeaders.EXPECT;
+    public static final CharSequence VIA = HttpHeaders.createOptimized("via");
+    public static final CharSequence TRANSFER_ENCODING = HttpHeaders.TRANSFER_ENCODING;
+    public static final CharSequence CONTENT_ENCODING = HttpHeaders.CONTENT_ENCODING;
+    public static final CharSequence CONTENT_RANGE = HttpHeaders.CONTENT_RANGE;
+    public static final CharSequence PROBLEM = HttpHeaders.createOptimized("application/problem+json");
+    public static final CharSequence CONTENT_TYPE = HttpHeaders.CONTENT_TYPE;
+    public static final CharSequence CONTENT_LENGTH = HttpHeaders.CONTENT_LENGTH;
+    public static final CharSequence TRACEPARENT = HttpHeaders.createOptimized(Tracing.HEADER);
+    public static final CharSequence REQUEST_ID = HttpHeaders.createOptimized("x-request-id");
+    public static final CharSequence USER_ID = HttpHeaders.createOptimized("x-user-id");
+    public static final CharSequence PREFER = HttpHeaders.createOptimized("prefer");
+    public static final CharSequence PREFERENCE_APPLIED = HttpHeaders.createOptimized("preference-applied");
+    public static final CharSequence VERSION = HttpHeaders.createOptimized("x-synap-version");
+    public static final CharSequence REPLICAS = HttpHeaders.createOptimized("x-synap-replicas");
+    public static final CharSequence REPLICAS_TIMEOUT = HttpHeaders.createOptimized("x-synap-replicas-timeout-ms");
+    public static final CharSequence DURABILITY = HttpHeaders.createOptimized("x-synap-durability");
+    public static final CharSequence ETAG = HttpHeaders.ETAG;
+    public static final CharSequence ALLOW = HttpHeaders.ALLOW;
+    public static final CharSequence RETRY_AFTER = HttpHeaders.createOptimized("retry-after");
+    public static final CharSequence RATE_LIMIT = HttpHeaders.createOptimized("ratelimit");
+    public static final CharSequence RATE_LIMIT_POLICY = HttpHeaders.createOptimized("ratelimit-policy");
+    public static final CharSequence SNIFF = HttpHeaders.createOptimized("x-content-type-options");
+    public static final CharSequence NO_SNIFF = HttpHeaders.createOptimized("nosniff");
     /** What a browser may do with an answer that it shows: load nothing, and show it in no other page. */
-    static final CharSequence CONTENT_POLICY = HttpHeaders.createOptimized("content-security-policy");
+    public static final CharSequence CONTENT_POLICY = HttpHeaders.createOptimized("content-security-policy");
 
-    static final CharSequence NOTHING = HttpHeaders.createOptimized("default-src 'none'; frame-ancestors 'none'");
-    static final CharSequence ROBOTS = HttpHeaders.createOptimized("x-robots-tag");
-    static final CharSequence NO_INDEX = HttpHeaders.createOptimized("noindex, nofollow, noarchive");
-    static final CharSequence FRAME_OPTIONS = HttpHeaders.createOptimized("x-frame-options");
-    static final CharSequence DENY = HttpHeaders.createOptimized("DENY");
-    static final CharSequence REFERRER_POLICY = HttpHeaders.createOptimized("referrer-policy");
-    static final CharSequence NO_REFERRER = HttpHeaders.createOptimized("no-referrer");
-    static final CharSequence PERMISSIONS_POLICY = HttpHeaders.createOptimized("permissions-policy");
-    static final CharSequence NO_PERMISSIONS = HttpHeaders.createOptimized("camera=(), geolocation=(), microphone=()");
+    public static final CharSequence NOTHING = HttpHeaders.createOptimized("default-src 'none'; frame-ancestors 'none'");
+    public static final CharSequence ROBOTS = HttpHeaders.createOptimized("x-robots-tag");
+    public static final CharSequence NO_INDEX = HttpHeaders.createOptimized("noindex, nofollow, noarchive");
+    public static final CharSequence FRAME_OPTIONS = HttpHeaders.createOptimized("x-frame-options");
+    public static final CharSequence DENY = HttpHeaders.createOptimized("DENY");
+    public static final CharSequence REFERRER_POLICY = HttpHeaders.createOptimized("referrer-policy");
+    public static final CharSequence NO_REFERRER = HttpHeaders.createOptimized("no-referrer");
+    public static final CharSequence PERMISSIONS_POLICY = HttpHeaders.createOptimized("permissions-policy");
+    public static final CharSequence NO_PERMISSIONS = HttpHeaders.createOptimized("camera=(), geolocation=(), microphone=()");
     /** Browsers then use TLS for this host only. */
-    static final CharSequence STRICT_TRANSPORT = HttpHeaders.createOptimized("strict-transport-security");
+    public static final CharSequence STRICT_TRANSPORT = HttpHeaders.createOptimized("strict-transport-security");
 
-    static final CharSequence ONE_YEAR = HttpHeaders.createOptimized("max-age=31536000");
-    static final CharSequence ACCEPT_ENCODING = HttpHeaders.ACCEPT_ENCODING;
-    static final CharSequence GZIP = HttpHeaders.createOptimized("gzip");
-    static final CharSequence BY_ORIGIN_AND_ENCODING = HttpHeaders.createOptimized("origin, accept-encoding");
-    static final CharSequence CONNECTION = HttpHeaders.CONNECTION;
-    static final CharSequence UPGRADE = HttpHeaders.UPGRADE;
-    static final CharSequence SOCKET_VERSION = HttpHeaders.createOptimized("sec-websocket-version");
-    static final CharSequence SOCKET_PROTOCOL = HttpHeaders.createOptimized("sec-websocket-protocol");
-    static final CharSequence CLOSE = HttpHeaders.CLOSE;
+    public static final CharSequence ONE_YEAR = HttpHeaders.createOptimized("max-age=31536000");
+    public static final CharSequence ACCEPT_ENCODING = HttpHeaders.ACCEPT_ENCODING;
+    public static final CharSequence GZIP = HttpHeaders.createOptimized("gzip");
+    public static final CharSequence BY_ORIGIN_AND_ENCODING = HttpHeaders.createOptimized("origin, accept-encoding");
+    public static final CharSequence CONNECTION = HttpHeaders.CONNECTION;
+    public static final CharSequence UPGRADE = HttpHeaders.UPGRADE;
+    public static final CharSequence SOCKET_VERSION = HttpHeaders.createOptimized("sec-websocket-version");
+    public static final CharSequence SOCKET_PROTOCOL = HttpHeaders.createOptimized("sec-websocket-protocol");
+    public static final CharSequence CLOSE = HttpHeaders.CLOSE;
 
     private HeaderNames() {}
 }

@@ -61,7 +61,7 @@ public final class OriginGuard {
      *     ORIGIN_REFUSED when that is a foreign one, or the page is not allowed
      */
     @Nullable
-    String check(HttpServerRequest request, TrustedProxies.@Nullable Sender sender, boolean reading) {
+    public String check(HttpServerRequest request, TrustedProxies.@Nullable Sender sender, boolean reading) {
         String asked = checkHost(request, sender);
         String origin = request.getHeader(HeaderNames.ORIGIN);
         boolean allowed = origin == null
@@ -75,7 +75,7 @@ public final class OriginGuard {
 
     /** The part of {@link #check} that is about the host. Returns the one that the client has asked for. */
     @Nullable
-    String checkHost(HttpServerRequest request, TrustedProxies.@Nullable Sender sender) {
+    public String checkHost(HttpServerRequest request, TrustedProxies.@Nullable Sender sender) {
         List<String> hosts = hosts(request);
         if (hosts.size() > 1 || (hosts.isEmpty() && request.version() != HttpVersion.HTTP_1_0)) {
             throw new SynapException(ErrorCode.MALFORMED, "a request must have exactly one host");
@@ -175,7 +175,7 @@ public final class OriginGuard {
     }
 
     /** Whether a request is for localhost or the like, where other programs serve pages too. */
-    static boolean isLoopback(HttpServerRequest request) {
+    public static boolean isLoopback(HttpServerRequest request) {
         return hosts(request).stream().allMatch(host -> isLoopback(host, 0));
     }
 

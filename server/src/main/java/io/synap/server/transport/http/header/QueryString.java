@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** The query of a URI. Immutable. A name without a value has an empty one; a name may occur once, unless it ends with {@code []}: then its values are joined by NUL. */
 public final class QueryString implements RequestParameters {
     /** The parameter of a client that accepts stale reads from a member of a cluster. */
-    static final String STALE = "stale";
+    public static final String STALE = "stale";
 
     private static final int PARAMETERS_MAX = 64;
     private static final String ACCESS_TOKEN = "access_token";
@@ -31,7 +31,7 @@ public final class QueryString implements RequestParameters {
         this.accessToken = accessToken;
     }
 
-    static QueryString parse(@Nullable String query) {
+    public static QueryString parse(@Nullable String query) {
         if (query == null || query.isEmpty()) {
             return EMPTY;
         }
@@ -60,8 +60,7 @@ public final class QueryString implements RequestParameters {
     }
 
     /** The token of the client, which is no parameter of a route; null if there is none. */
-    @Nullable
-    String accessToken() {
+    public @Nullable String accessToken() {
         return accessToken;
     }
 

@@ -30,7 +30,7 @@ public final class TrustedProxies {
      * @param scheme how the client connected, http or https; null if no proxy says so
      * @param host the host that the client asked for; null if no proxy says so
      */
-    record Sender(
+    public record Sender(
             String address,
             @Nullable String scheme,
             @Nullable String host) {}
@@ -53,7 +53,7 @@ public final class TrustedProxies {
     }
 
     /** Whether a connection comes from a trusted proxy. */
-    boolean include(@Nullable SocketAddress peer) {
+    public boolean include(@Nullable SocketAddress peer) {
         InetAddress address =
                 networks.isEmpty() || peer == null || peer.hostAddress() == null ? null : address(peer.hostAddress());
         return address != null && include(address);
@@ -69,7 +69,7 @@ public final class TrustedProxies {
      * @param proxy the address of that proxy, which is the sender if the headers name no other
      * @throws SynapException MALFORMED if the headers can be understood in more than one way, or not at all
      */
-    Sender sender(MultiMap headers, String proxy) {
+    public Sender sender(MultiMap headers, String proxy) {
         List<String> forwarded = headers.getAll(HeaderNames.FORWARDED);
         List<String> addresses = headers.getAll(HeaderNames.FORWARDED_FOR);
         Sender sender = new Sender(

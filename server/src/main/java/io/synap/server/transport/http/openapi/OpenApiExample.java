@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * @param arguments the variables of the path, and the query
  * @param statuses that of this response, and then others that the route can answer
  */
-record OpenApiExample(
+public record OpenApiExample(
         String tag,
         HttpRoute route,
         Map<String, String> arguments,
@@ -69,7 +69,7 @@ record OpenApiExample(
             .toList();
 
     /** A body and its media type; both are empty if there is none. */
-    record Content(String media, String text) {
+    public record Content(String media, String text) {
         /** From JSON, or from a media type and a text with {@code \n} for its line feeds. */
         static Content of(String written) {
             if (written.isEmpty() || !Character.isLetter(written.charAt(0))) {

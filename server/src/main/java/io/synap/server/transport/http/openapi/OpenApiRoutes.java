@@ -1,5 +1,8 @@
 package io.synap.server.transport.http.openapi;
 
+import io.vertx.core.Future;
+import io.synap.server.transport.http.SubscriptionTransport;
+import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.RouteHandler;
 import io.synap.server.transport.http.endpoint.StaticFiles;
@@ -14,15 +17,19 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the OpenAPI document of all routes, written at its first request, and the page that shows it. Thread-safe: the event loops of a server have the same routes, and share the document. */
-final class OpenApiRoutes {
+public final class OpenApiRoutes implements SubscriptionTransport {
     private static final StaticFiles REFERENCE = new StaticFiles("reference", StaticFiles.OWN_FILES_ONLY);
 
-    private @Nullable CompletableFuture<StaticResponseBody> document;
+    private final String version;
+private @Nullable CompletableFuture<StaticResponseBody> document;
 
-    /** These routes, and those of the document. */
-    List<HttpRoute> joinedWith(List<HttpRoute> others, String version) {
+    public OpenApiRoutes(String version) { this.version = version; }
+@Override public Future<Void> stop() { return Future.succeededFuture(); }
+
+/** These routes, and those of the document. It must follow all other transports. */
+@Override public List<HttpRoute> joinedWith(List<HttpRoute> others, List<SubscriptionRoute> paths) {
         List<HttpRoute> all = new ArrayList<>(others);
-        RouteHandler handler = exchange -> exchange.await(document(all, version), body -> body.answer(exchange));
+        RouteHandler handler = exchange -> exchange.await(document(all), body -> body.answer(exchange));
         for (String path : List.of("/openapi.json", "/doc", Route.PREFIX + "/openapi.json", Route.PREFIX + "/doc")) {
             Route route = Route.get(path)
                     .about("This document.")
@@ -36,7 +43,7 @@ final class OpenApiRoutes {
         return all;
     }
 
-    private synchronized CompletableFuture<StaticResponseBody> document(List<HttpRoute> routes, String version) {
+    private synchronized CompletableFuture<StaticResponseBody> document(List<HttpRoute> routes) {
         if (document == null) {
             document = CompletableFuture.supplyAsync(
                     () -> new StaticResponseBody(HeaderNames.OPEN_API, OpenApiGenerator.document(routes, version)));

@@ -27,7 +27,7 @@ record OpenApiTextSection(String heading, String text, List<String> lines) {
     }
 
     private static String content(String file) {
-        try (InputStream in = OpenApiTextSection.class.getResourceAsStream("openapi/" + file + ".txt")) {
+        try (InputStream in = OpenApiTextSection.class.getResourceAsStream(file + ".txt")) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);

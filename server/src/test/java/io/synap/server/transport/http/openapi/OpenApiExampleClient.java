@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the requests of examples, with the ids and addresses that the servers of this run have. Confined to one thread. */
-final class OpenApiExampleClient implements AutoCloseable {
+public final class OpenApiExampleClient implements AutoCloseable {
     /** The values that depend on the time, on chance, or on what else the server does: a path, and the way to a field. */
     private static final Pattern VARYING = Pattern.compile(String.join(
             "|",
@@ -43,7 +43,7 @@ final class OpenApiExampleClient implements AutoCloseable {
     /** As an argument, a byte that is not UTF-8. */
     static final String NOT_TEXT = "%FF";
 
-    record Response(int status, Content body) {}
+    public record Response(int status, Content body) {}
 
     private final Map<String, String> replacements = new LinkedHashMap<>();
     private @Nullable RawHttpConnection connection;
