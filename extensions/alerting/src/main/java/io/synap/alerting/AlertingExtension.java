@@ -2,18 +2,20 @@ package io.synap.alerting;
 
 import static io.synap.extension.storage.StorageTrait.RESULTS;
 
+import io.synap.alerting.descriptor.AlertRuleDescriptors;
+import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.alerting.notification.AlertCounters;
 import io.synap.alerting.notification.NotificationSettings;
 import io.synap.alerting.rule.AlertService;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.logs.LogAnalysis;
+import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,8 +24,10 @@ import java.util.stream.Stream;
 /** Alert rules on logs, requests and the server's metrics, and their notifications. Stateless. */
 public final class AlertingExtension implements Extension {
     @Override
-    public List<LogCommand> commands() {
-        return Stream.of(AlertService.COMMANDS).flatMap(List::stream).toList();
+    public List<CommandSpec> commands() {
+        return Stream.of(AlertRuleDescriptors.ALL, NotificationDescriptors.ALL)
+                .flatMap(List::stream)
+                .toList();
     }
 
     @Override

@@ -5,17 +5,16 @@ import static io.synap.extension.storage.StorageTrait.RESULTS_ON_DEMAND;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
-import io.synap.monitoring.ingest.RequestIngestCommands;
+import io.synap.monitoring.descriptor.ReplayDescriptors;
+import io.synap.monitoring.descriptor.RequestMetricDescriptors;
+import io.synap.monitoring.descriptor.RequestRecordDescriptors;
+import io.synap.monitoring.descriptor.TraceDescriptors;
 import io.synap.monitoring.replay.ReplayCounters;
-import io.synap.monitoring.replay.RequestReplayCommands;
 import io.synap.monitoring.request.RequestCounters;
-import io.synap.monitoring.request.RequestRecordCommands;
-import io.synap.monitoring.trace.TraceCommands;
-import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.monitoring.window.RollupCounters;
+import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,13 +23,12 @@ import java.util.stream.Stream;
 /** API monitoring: request records, their rollups, their replay, and traces. Stateless. */
 public final class ApiMonitoringExtension implements Extension {
     @Override
-    public List<LogCommand> commands() {
+    public List<CommandSpec> commands() {
         return Stream.of(
-                        RequestIngestCommands.COMMANDS,
-                        RequestRecordCommands.COMMANDS,
-                        RequestMetricCommands.COMMANDS,
-                        RequestReplayCommands.COMMANDS,
-                        TraceCommands.COMMANDS)
+                        RequestRecordDescriptors.ALL,
+                        RequestMetricDescriptors.ALL,
+                        ReplayDescriptors.ALL,
+                        TraceDescriptors.ALL)
                 .flatMap(List::stream)
                 .toList();
     }

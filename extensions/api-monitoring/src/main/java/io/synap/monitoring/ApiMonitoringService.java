@@ -4,7 +4,6 @@ import io.synap.client.room.NewEvent;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.jobs.JobService;
 import io.synap.jobs.RequestRollupJob;
@@ -24,6 +23,7 @@ import io.synap.monitoring.trace.TraceCommands;
 import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.monitoring.window.RequestRollupWorker;
 import io.synap.monitoring.window.RollupCounters;
+import io.synap.protocol.command.CommandSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
     private final RequestRollupWorker windows;
     private final GeoLocator geoLocator;
     private final RequestSnapshotStore snapshots;
-    private final Map<LogCommand, ExtensionHandler> handlers = new HashMap<>();
+    private final Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
 
     ApiMonitoringService(ExtensionContext context) {
         LogAnalysis logs = context.get(LogAnalysis.class);
@@ -59,7 +59,7 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
     }
 
     @Override
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return handlers;
     }
 

@@ -1,9 +1,9 @@
 package io.synap.extension;
 
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.storage.StorageTrait;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +20,7 @@ public interface Extension {
     /** @param contentSecurityPolicy empty for plain text; otherwise the text is HTML */
     record ErrorBody(String text, String contentSecurityPolicy) {}
 
-    List<LogCommand> commands();
+    List<CommandSpec> commands();
 
     /** The rooms and queues that need special treatment, by their name after {@link ReservedNames#PREFIX} and before the project. */
     Map<String, Set<StorageTrait>> reservedNames();

@@ -2,7 +2,7 @@ package io.synap.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.protocol.command.Permission;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +16,7 @@ final class JobReplyFilter {
 
     /** A caller that may not read the type gets only these fields. */
     static ObjectNode to(ExtensionRequest request, String type, ObjectNode json, List<String> fields) {
-        return request.caller().mayQueue(ProjectPermission.READ, JobType.queue(type)) ? json : json.retain(fields);
-    }
-
-    /** The fields of an answer that {@link #to} can shorten to these. */
-    static String optional(String shown, List<String> kept) {
-        return shown.replaceAll("\\b(?!(?:" + String.join("|", kept) + "):)(\\w+):", "$1?:");
+        return request.caller().mayQueue(Permission.READ, JobType.queue(type)) ? json : json.retain(fields);
     }
 
     /** Removes nulls and empty texts. */

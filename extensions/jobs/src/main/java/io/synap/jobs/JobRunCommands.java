@@ -1,5 +1,16 @@
 package io.synap.jobs;
 
+import static io.synap.jobs.descriptor.JobRunDescriptors.CAUSATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.DELAY_MS;
+import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.KEY;
+import static io.synap.jobs.descriptor.JobRunDescriptors.NOTE;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PROGRESS;
+import static io.synap.jobs.descriptor.JobRunDescriptors.RECEIPT;
+import static io.synap.jobs.descriptor.JobRunDescriptors.RESULT;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.queue.StoredMessage;
@@ -10,12 +21,14 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
+import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -28,15 +41,9 @@ import java.util.stream.Stream;
 
 /** Starts jobs, takes their progress, and shows their history. Thread-safe. */
 final class JobRunCommands {
-    static final String CAUSES = " correlation_id?:string causation_id?:string";
-    static final String SHOWN = "id:string type:string status:string schedule?:string tick_ms?:integer queue:string"
-            + " message_id?:string attempts:integer created_ms:integer started_ms?:integer ended_ms?:integer"
-            + " last_error?:string progress:integer note?:string" + CAUSES;
-
     private static final int PAYLOAD_BYTES_MAX = 256 << 10;
     private static final int RESULT_BYTES_MAX = 4 << 10;
     private static final Duration DELAY_MAX = Duration.ofDays(365);
-    private static final String RUNS = JobTypeCommands.JOBS + "/runs";
     private static final List<String> WITHOUT_READ = List.of("id", "type", "queue");
     private static final ListQuerySchema<JobRun> FIELDS = ListQuerySchema.of("id", JobRun::id)
             .text("type", JobRun::type)
@@ -53,31 +60,6 @@ final class JobRunCommands {
             .searching("id", "type", "last_error")
             .orderedBy("created_ms", true);
 
-    private static final LogCommand RUN = JobTypeCommands.command(
-                    "jobs.run", ProjectPermission.WRITE, "Publishes a job.")
-            .at("POST", JobTypeCommands.ONE + "/run")
-            .takes("type:string payload?:any key?:string delay_ms?:integer" + CAUSES)
-            .answers(JobReplyFilter.optional(SHOWN, WITHOUT_READ))
-            .status(202);
-    private static final LogCommand REPORT = JobTypeCommands.command(
-                    "jobs.report",
-                    ProjectPermission.WRITE,
-                    "Stores the progress or the result of a job, and renews its lease.")
-            .with(LogCommand.Trait.CONSUMES)
-            .at("POST", JobTypeCommands.ONE + "/progress")
-            .takes("type:string receipt:string progress?:integer note?:string result?:any")
-            .answers(SHOWN);
-    private static final LogCommand LIST = FIELDS.declare(JobTypeCommands.command(
-                    "jobs.list_runs", ProjectPermission.READ, "Lists the history of jobs, the newest first.")
-            .at("GET", RUNS));
-    private static final LogCommand GET = JobTypeCommands.command(
-                    "jobs.get_run", ProjectPermission.READ, "Shows a job with its result.")
-            .at("GET", RUNS + "/{id}")
-            .takes("id:string")
-            .answers(SHOWN + " result?:any");
-
-    static final List<LogCommand> COMMANDS = List.of(RUN, REPORT, LIST, GET);
-
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
@@ -88,25 +70,26 @@ final class JobRunCommands {
         this.runs = runs;
     }
 
-    Map<LogCommand, ExtensionHandler> handlers() {
+    Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                RUN,
+                JobRunDescriptors.RUN,
                         request -> jobStore.with(contents -> start(
                                 contents,
                                 request,
-                                JobTypeRegistry.named(contents, request, ProjectPermission.WRITE),
+                                JobTypeRegistry.named(contents, request, Permission.WRITE),
                                 "",
-                                limited(request, "payload", PAYLOAD_BYTES_MAX))),
-                REPORT, request -> jobStore.with(contents -> report(contents, request)),
-                LIST, this::list,
-                GET, request -> jobStore.with(contents -> get(contents, request)));
+                                limited(request, PAYLOAD, PAYLOAD_BYTES_MAX))),
+                JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)),
+                JobRunDescriptors.LIST_RUNS, this::list,
+                JobRunDescriptors.GET_RUN, request -> jobStore.with(contents -> get(contents, request)));
     }
 
     /** An argument of any type; an empty object if the request does not have it. */
-    static JsonNode limited(ExtensionRequest request, String name, int bytesMax) {
-        JsonNode value = request.has(name) ? request.arguments().path(name) : SnakeCaseJson.MAPPER.createObjectNode();
+    static JsonNode limited(ExtensionRequest request, Field field, int bytesMax) {
+        JsonNode value =
+                request.has(field) ? request.arguments().path(field.name()) : SnakeCaseJson.MAPPER.createObjectNode();
         if (SnakeCaseJson.write(value).length > bytesMax) {
-            throw ExtensionRequest.invalid(name + " has at most " + bytesMax + " bytes as JSON");
+            throw ExtensionRequest.invalid(field + " has at most " + bytesMax + " bytes as JSON");
         }
         return value;
     }
@@ -115,17 +98,17 @@ final class JobRunCommands {
     ExtensionReply start(
             JobStore.Contents contents, ExtensionRequest request, JobType type, String schedule, JsonNode payload) {
         MaintenanceJobs.check(type, payload);
-        String id = request.has("key") ? type.id() + ":" + key(request) : "job-" + UUID.randomUUID();
+        String id = request.has(KEY) ? type.id() + ":" + key(request) : "job-" + UUID.randomUUID();
         CompletionNotifier.Recipient recipient = request.caller().recipient();
         String given = TextTruncation.line(request.header("x-correlation-id"));
         PendingJob.Cause cause = new PendingJob.Cause(
                 schedule,
                 0,
-                request.line(JobRun.CORRELATION, given.isEmpty() ? recipient.requestId() : given),
-                request.line(JobRun.CAUSATION, recipient.requestId()),
+                request.line(CORRELATION_ID, given.isEmpty() ? recipient.requestId() : given),
+                request.line(CAUSATION_ID, recipient.requestId()),
                 recipient);
         long now = store.clock().millis();
-        long due = now + request.integer("delay_ms", 0, 0, DELAY_MAX.toMillis());
+        long due = now + request.integer(DELAY_MS, 0, 0, DELAY_MAX.toMillis());
         Optional<JobRun> known = contents.find(JobRun.class, id);
         if (known.isPresent()) {
             return ExtensionReply.of(
@@ -137,25 +120,25 @@ final class JobRunCommands {
     }
 
     private static String key(ExtensionRequest request) {
-        if (!LogProjectStore.isId(request.text("key"))) {
+        if (!LogProjectStore.isId(request.text(KEY))) {
             throw ExtensionRequest.invalid(
                     "key has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
         }
-        return request.text("key");
+        return request.text(KEY);
     }
 
     private ExtensionReply report(JobStore.Contents contents, ExtensionRequest request) {
-        JobType type = JobTypeRegistry.named(contents, request, ProjectPermission.READ);
+        JobType type = JobTypeRegistry.named(contents, request, Permission.READ);
         if (type.runsInServer()) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "the server executes the jobs of this type itself");
         }
-        String receipt = request.text("receipt");
+        String receipt = request.text(RECEIPT);
         if (!receipt.matches("\\d{1,18}-\\d{1,10}")) {
             throw ExtensionRequest.invalid("receipt must be that of a delivery, such as 17-1");
         }
-        long percent = request.integer("progress", -1, 0, 100);
-        String note = TextTruncation.line(request.text("note", ""));
-        JsonNode result = limited(request, "result", RESULT_BYTES_MAX);
+        long percent = request.integer(PROGRESS, -1, 0, 100);
+        String note = TextTruncation.line(request.text(NOTE, ""));
+        JsonNode result = limited(request, RESULT, RESULT_BYTES_MAX);
         // The queue refuses the receipt of a worker that has lost the job.
         var _ = Caller.await(store.client()
                 .command(
@@ -174,9 +157,9 @@ final class JobRunCommands {
         JobRun present = runs.present(contents, type, message);
         JobRun.State state = present.state();
         JobRun run = present.with(state.reported(
-                percent < 0 ? state.progress() : (int) percent, request.has("note") ? note : state.note()));
+                percent < 0 ? state.progress() : (int) percent, request.has(NOTE) ? note : state.note()));
         List<JobStore.Item> beside = new ArrayList<>(List.of(JobRunTracker.counted(contents, run)));
-        if (request.has("result")) {
+        if (request.has(RESULT)) {
             beside.add(new JobStore.Result(run.id(), result));
         }
         runs.save(contents, type, List.of(run), beside);
@@ -185,7 +168,7 @@ final class JobRunCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         List<JobRun> readable = jobStore.with(contents -> contents.list(JobType.class).stream()
-                .filter(type -> request.caller().mayQueue(ProjectPermission.READ, type.queue()))
+                .filter(type -> request.caller().mayQueue(Permission.READ, type.queue()))
                 .flatMap(type ->
                         Stream.of(JobStore.Group.values()).flatMap(group -> contents.runs(type.id(), group).stream()))
                 .toList());
@@ -193,8 +176,8 @@ final class JobRunCommands {
     }
 
     private static ExtensionReply get(JobStore.Contents contents, ExtensionRequest request) {
-        JobRun run = contents.find(JobRun.class, request.text("id"))
-                .filter(found -> request.caller().mayQueue(ProjectPermission.READ, JobType.queue(found.type())))
+        JobRun run = contents.find(JobRun.class, request.text(ID))
+                .filter(found -> request.caller().mayQueue(Permission.READ, JobType.queue(found.type())))
                 .orElseThrow(() -> new SynapException(ErrorCode.JOB_NOT_FOUND, "the history has no job with this id"));
         ObjectNode json = run.json();
         contents.result(run.id()).ifPresent(result -> json.set("result", result));

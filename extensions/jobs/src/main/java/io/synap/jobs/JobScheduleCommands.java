@@ -1,5 +1,17 @@
 package io.synap.jobs;
 
+import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
+import static io.synap.jobs.descriptor.JobRunDescriptors.SCHEDULE;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.COUNT;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.CRON;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.FROM;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.JITTER_MS;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.LATE_MS_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.TIME_ZONE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.PAUSED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 
@@ -10,10 +22,12 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.jobs.descriptor.JobScheduleDescriptors;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -35,16 +49,7 @@ final class JobScheduleCommands {
     /** A schedule that is further ahead of the clock has run while the clock was wrong. */
     private static final Duration AHEAD_MAX = Duration.ofHours(3);
 
-    private static final String ALL = JobTypeCommands.JOBS + "/schedules";
-    private static final String ONE = ALL + "/{id}";
-    private static final String SETTINGS = " time_zone?:string payload?:any jitter_ms?:integer missed?:string"
-            + " missed_max?:integer late_ms_max?:integer paused?:boolean";
-    private static final String SHOWN =
-            "id:string type:string cron:string time_zone:string payload:any jitter_ms:integer missed:string"
-                    + " missed_max:integer late_ms_max:integer paused:boolean created_ms:integer next_ms?:integer"
-                    + " last_tick_ms?:integer last_missed_ms?:integer last_error?:string";
     private static final List<String> WITHOUT_READ = List.of("id", "type", "paused");
-    private static final String CHANGED = JobReplyFilter.optional(SHOWN, WITHOUT_READ);
     private static final ListQuerySchema<JobSchedule> FIELDS = ListQuerySchema.of("id", JobSchedule::id)
             .text("type", JobSchedule::type)
             .text("time_zone", JobSchedule::timeZone)
@@ -52,56 +57,6 @@ final class JobScheduleCommands {
             .time("next_ms", JobScheduleCommands::next)
             .time("created_ms", JobSchedule::createdMs)
             .searching("id", "type");
-
-    private static final LogCommand CREATE = JobTypeCommands.command(
-                    "jobs.create_schedule", ProjectPermission.CONFIGURE, "Creates a schedule for a type of job.")
-            .at("POST", ALL)
-            .takes("id:string type:string cron:string" + SETTINGS)
-            .answers(SHOWN)
-            .status(201);
-    private static final LogCommand LIST = FIELDS.declare(
-            JobTypeCommands.command("jobs.list_schedules", ProjectPermission.READ, "Lists the schedules of jobs.")
-                    .at("GET", ALL));
-    private static final LogCommand GET = ofOne("get", ProjectPermission.READ, "GET", "", "Shows a schedule.");
-    private static final LogCommand UPDATE = ofOne(
-                    "update",
-                    ProjectPermission.CONFIGURE,
-                    "PUT",
-                    "",
-                    "Changes those settings of a schedule that are given.")
-            .takes("id:string cron?:string" + SETTINGS)
-            .answers(CHANGED);
-    private static final LogCommand DELETE = ofOne(
-                    "delete", ProjectPermission.CONFIGURE, "DELETE", "", "Deletes a schedule. Its published jobs stay.")
-            .answers("id:string deleted:boolean");
-    private static final LogCommand PAUSE = ofOne(
-                    "pause", ProjectPermission.CONFIGURE, "POST", "/pause", "Pauses a schedule.")
-            .answers(CHANGED);
-    private static final LogCommand RESUME = ofOne(
-                    "resume",
-                    ProjectPermission.CONFIGURE,
-                    "POST",
-                    "/resume",
-                    "Continues a schedule with its next tick.")
-            .answers(CHANGED);
-    private static final LogCommand RUN = ofOne(
-                    "run",
-                    ProjectPermission.WRITE,
-                    "POST",
-                    "/run",
-                    "Publishes the job of a schedule now, beside its ticks.")
-            .takes("id:string" + JobRunCommands.CAUSES)
-            .answers(JobRunCommands.SHOWN)
-            .status(202);
-    private static final LogCommand TIMES = JobTypeCommands.command(
-                    "jobs.get_times",
-                    ProjectPermission.READ,
-                    "Calculates the next ticks of a cron expression or a schedule.")
-            .at("GET", JobTypeCommands.JOBS + "/times")
-            .takes("schedule?:string cron?:string time_zone?:string from?:any count?:integer")
-            .answers("times:array");
-
-    static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, PAUSE, RESUME, RUN, TIMES);
 
     private final LogProjectStore store;
     private final JobStore jobStore;
@@ -118,39 +73,31 @@ final class JobScheduleCommands {
         this.changed = changed;
     }
 
-    private static LogCommand ofOne(String verb, ProjectPermission right, String method, String path, String summary) {
-        return JobTypeCommands.command("jobs." + verb + "_schedule", right, summary)
-                .at(method, ONE + path)
-                .takes("id:string")
-                .answers(SHOWN);
-    }
-
-    Map<LogCommand, ExtensionHandler> handlers() {
+    Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                CREATE, request -> jobStore.with(contents -> create(contents, request)),
-                LIST, this::list,
-                GET,
-                        request -> jobStore.with(contents ->
-                                ExtensionReply.of(json(named(contents, request, "id", ProjectPermission.READ)))),
-                UPDATE,
-                        request -> update(
-                                request, before -> request.has("paused") ? request.flag("paused") : before.paused()),
-                DELETE,
-                        request -> jobStore.with(contents ->
-                                delete(contents, named(contents, request, "id", ProjectPermission.CONFIGURE))),
-                PAUSE, request -> update(request, _ -> true),
-                RESUME, request -> update(request, _ -> false),
-                RUN, request -> jobStore.with(contents -> run(contents, request)),
-                TIMES, this::times);
+                JobScheduleDescriptors.CREATE_SCHEDULE, request -> jobStore.with(contents -> create(contents, request)),
+                JobScheduleDescriptors.LIST_SCHEDULES, this::list,
+                JobScheduleDescriptors.GET_SCHEDULE,
+                        request -> jobStore.with(
+                                contents -> ExtensionReply.of(json(named(contents, request, ID, Permission.READ)))),
+                JobScheduleDescriptors.UPDATE_SCHEDULE,
+                        request ->
+                                update(request, before -> request.has(PAUSED) ? request.flag(PAUSED) : before.paused()),
+                JobScheduleDescriptors.DELETE_SCHEDULE,
+                        request -> jobStore.with(
+                                contents -> delete(contents, named(contents, request, ID, Permission.CONFIGURE))),
+                JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true),
+                JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false),
+                JobScheduleDescriptors.RUN_SCHEDULE, request -> jobStore.with(contents -> run(contents, request)),
+                JobScheduleDescriptors.GET_TIMES, this::times);
     }
 
     /** A schedule of a type that the caller may not use at all is not found. */
-    private JobSchedule named(
-            JobStore.Contents contents, ExtensionRequest request, String argument, ProjectPermission right) {
-        String id = LogProjectStore.checkId("schedule", request.text(argument));
+    private JobSchedule named(JobStore.Contents contents, ExtensionRequest request, Field field, Permission right) {
+        String id = LogProjectStore.checkId("schedule", request.text(field));
         JobSchedule schedule = scheduler
                 .find(contents, id)
-                .filter(found -> Stream.of(ProjectPermission.READ, right)
+                .filter(found -> Stream.of(Permission.READ, right)
                         .anyMatch(each -> request.caller().mayQueue(each, JobType.queue(found.type()))))
                 .orElseThrow(
                         () -> new SynapException(ErrorCode.SCHEDULE_NOT_FOUND, "no schedule has the id '" + id + "'"));
@@ -159,8 +106,8 @@ final class JobScheduleCommands {
     }
 
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
-        JobType type = JobTypeRegistry.named(contents, request, ProjectPermission.CONFIGURE);
-        String id = LogProjectStore.checkId("schedule", request.text("id"));
+        JobType type = JobTypeRegistry.named(contents, request, Permission.CONFIGURE);
+        String id = LogProjectStore.checkId("schedule", request.text(ID));
         if (scheduler.find(contents, id).isPresent()) {
             throw new SynapException(ErrorCode.SCHEDULE_EXISTS, "a schedule has the id '" + id + "' already");
         }
@@ -172,14 +119,14 @@ final class JobScheduleCommands {
                     "a type of job has at most " + OF_TYPE_MAX + " schedules, and a server " + SCHEDULES_MAX);
         }
         scheduler.requireCapacity(contents);
-        JobSchedule blank = JobSchedule.of(
-                id, type.id(), request.text("cron"), store.clock().millis());
-        return ExtensionReply.of(json(save(contents, blank, request, request.flag("paused"))));
+        JobSchedule blank =
+                JobSchedule.of(id, type.id(), request.text(CRON), store.clock().millis());
+        return ExtensionReply.of(json(save(contents, blank, request, request.flag(PAUSED))));
     }
 
     private ExtensionReply update(ExtensionRequest request, Predicate<JobSchedule> paused) {
         return jobStore.with(contents -> {
-            JobSchedule before = named(contents, request, "id", ProjectPermission.CONFIGURE);
+            JobSchedule before = named(contents, request, ID, Permission.CONFIGURE);
             JobSchedule saved = save(contents, before, request, paused.test(before));
             return ExtensionReply.of(JobReplyFilter.to(request, saved.type(), json(saved), WITHOUT_READ));
         });
@@ -187,22 +134,22 @@ final class JobScheduleCommands {
 
     private JobSchedule save(JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
         JobType type = JobTypeRegistry.find(contents, before.type());
-        if (!paused || request.has("payload")) {
+        if (!paused || request.has(PAYLOAD)) {
             // Its ticks publish for the caller.
-            type.require(request.caller(), ProjectPermission.WRITE);
+            type.require(request.caller(), Permission.WRITE);
         }
-        JsonNode payload = JobRunCommands.limited(request, "payload", PAYLOAD_BYTES_MAX);
+        JsonNode payload = JobRunCommands.limited(request, PAYLOAD, PAYLOAD_BYTES_MAX);
         MaintenanceJobs.check(type, payload);
         JobSchedule given = new JobSchedule(
                 before.id(),
                 before.type(),
-                request.text("cron", before.cron()),
-                request.text("time_zone", before.timeZone()),
-                request.has("payload") ? new String(SnakeCaseJson.write(payload), UTF_8) : before.payload(),
-                request.integer("jitter_ms", before.jitterMs(), 0, DAY_MILLIS),
-                request.choice("missed", before.missed(), JobSchedule.POLICIES),
-                (int) request.integer("missed_max", before.missedMax(), 1, 1000),
-                request.integer("late_ms_max", before.lateMsMax(), 1000, DAY_MILLIS),
+                request.text(CRON, before.cron()),
+                request.text(TIME_ZONE, before.timeZone()),
+                request.has(PAYLOAD) ? new String(SnakeCaseJson.write(payload), UTF_8) : before.payload(),
+                request.integer(JITTER_MS, before.jitterMs(), 0, DAY_MILLIS),
+                request.choice(MISSED, before.missed(), JobSchedule.POLICIES),
+                (int) request.integer(MISSED_MAX, before.missedMax(), 1, 1000),
+                request.integer(LATE_MS_MAX, before.lateMsMax(), 1000, DAY_MILLIS),
                 paused,
                 before.createdMs(),
                 before.position());
@@ -237,7 +184,7 @@ final class JobScheduleCommands {
     }
 
     private ExtensionReply run(JobStore.Contents contents, ExtensionRequest request) {
-        JobSchedule schedule = named(contents, request, "id", ProjectPermission.WRITE);
+        JobSchedule schedule = named(contents, request, ID, Permission.WRITE);
         return runs.start(
                 contents,
                 request,
@@ -250,27 +197,27 @@ final class JobScheduleCommands {
         return FIELDS.answer(
                 request,
                 jobStore.with(scheduler::all).stream()
-                        .filter(each -> request.caller().mayQueue(ProjectPermission.READ, JobType.queue(each.type()))),
+                        .filter(each -> request.caller().mayQueue(Permission.READ, JobType.queue(each.type()))),
                 this::json);
     }
 
     private ExtensionReply times(ExtensionRequest request) {
-        if (request.has("schedule") == request.has("cron") || (request.has("schedule") && request.has("time_zone"))) {
+        if (request.has(SCHEDULE) == request.has(CRON) || (request.has(SCHEDULE) && request.has(TIME_ZONE))) {
             throw ExtensionRequest.invalid("a request has either schedule, or cron with an optional time_zone");
         }
         long now = store.clock().millis();
-        JobSchedule schedule = request.has("schedule")
-                ? jobStore.with(contents -> named(contents, request, "schedule", ProjectPermission.READ))
-                : JobSchedule.of("", "", request.text("cron"), now);
-        String zone = request.text("time_zone", schedule.timeZone());
-        long from = request.time("from", Math.max(now, schedule.position().afterMs()));
+        JobSchedule schedule = request.has(SCHEDULE)
+                ? jobStore.with(contents -> named(contents, request, SCHEDULE, Permission.READ))
+                : JobSchedule.of("", "", request.text(CRON), now);
+        String zone = request.text(TIME_ZONE, schedule.timeZone());
+        long from = request.time(FROM, Math.max(now, schedule.position().afterMs()));
         if (from < 0 || from > TIME_MAX) {
             throw ExtensionRequest.invalid("from must be between the years 1970 and 9000");
         }
         ArrayNode times = SnakeCaseJson.MAPPER.createArrayNode();
         firing(CronExpression.of(schedule.cron(), zone), from)
                 .ticks(from, CronExpression.NEVER)
-                .limit(request.integer("count", 5, 1, TIMES_MAX))
+                .limit(request.integer(COUNT, 5, 1, TIMES_MAX))
                 .forEach(tick -> times.addObject()
                         .put("tick_ms", tick)
                         .put(

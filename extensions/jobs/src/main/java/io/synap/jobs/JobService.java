@@ -4,13 +4,13 @@ import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.http.WebhookClient;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -19,18 +19,12 @@ import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The job subsystem: its commands and, on a writable server, the scheduler, the run history and the executor.
  * Thread-safe.
  */
 public final class JobService implements ExtensionService {
-
-    public static final List<LogCommand> COMMANDS = Stream.of(
-                    JobTypeCommands.COMMANDS, JobRunCommands.COMMANDS, JobScheduleCommands.COMMANDS)
-            .flatMap(List::stream)
-            .toList();
 
     /** The pause after a queue poll is at least so many times as long as the poll, which locks the store. */
     private static final int PAUSE_FACTOR = 4;
@@ -50,7 +44,7 @@ public final class JobService implements ExtensionService {
     private final JobDispatcher workers;
     private final PollingLoop watching = new PollingLoop("history", this::watch);
     private final PollingLoop scheduling;
-    private final Map<LogCommand, ExtensionHandler> handlers = new HashMap<>();
+    private final Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
 
     /** Starts nothing. */
     public JobService(
@@ -81,7 +75,7 @@ public final class JobService implements ExtensionService {
     }
 
     @Override
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return handlers;
     }
 
@@ -89,7 +83,7 @@ public final class JobService implements ExtensionService {
     public List<JobRun> correlated(String correlationId, ExtensionRequest.Caller caller) {
         return jobStore.with(contents -> contents.list(JobRun.class)).stream()
                 .filter(run -> run.correlationId().equals(correlationId))
-                .filter(run -> caller.mayQueue(ProjectPermission.READ, JobType.queue(run.type())))
+                .filter(run -> caller.mayQueue(Permission.READ, JobType.queue(run.type())))
                 .sorted(Comparator.comparingLong(JobRun::createdMs))
                 .toList();
     }

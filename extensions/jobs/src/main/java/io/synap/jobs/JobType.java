@@ -1,8 +1,8 @@
 package io.synap.jobs;
 
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.storage.ServerJobQueues;
+import io.synap.protocol.command.Permission;
 
 /**
  * A type of job with the settings of its queue. Immutable.
@@ -43,11 +43,11 @@ record JobType(
     }
 
     /** Requires a right on its queue. A type that makes the server act needs more than the right to publish. */
-    void require(ExtensionRequest.Caller caller, ProjectPermission right) {
+    void require(ExtensionRequest.Caller caller, Permission right) {
         caller.requireQueue(right, queue());
-        if (right != ProjectPermission.READ && handler.equals(WEBHOOK)) {
-            caller.requireQueue(ProjectPermission.CONFIGURE, queue());
-        } else if (right != ProjectPermission.READ && handler.equals(BUILT_IN)) {
+        if (right != Permission.READ && handler.equals(WEBHOOK)) {
+            caller.requireQueue(Permission.CONFIGURE, queue());
+        } else if (right != Permission.READ && handler.equals(BUILT_IN)) {
             caller.requireAdministrator();
         }
     }

@@ -1,18 +1,29 @@
 package io.synap.jobs;
 
+import static io.synap.jobs.descriptor.JobTypeDescriptors.ATTEMPTS_MAX;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.BACKOFF_MS;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.CONCURRENCY;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.DESCRIPTION;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.HANDLER;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.SECRET;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.TIMEOUT_MS;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.queue.QueueStats;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.net.URI;
@@ -21,12 +32,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Creates, lists, changes and deletes job types. Thread-safe. */
 final class JobTypeCommands {
-    static final String JOBS = "/api/v1/jobs";
-    static final String ONE = JOBS + "/{type}";
     static final Duration TIMEOUT_MAX = Duration.ofHours(12);
 
     private static final int TYPES_MAX = 200;
@@ -34,47 +42,12 @@ final class JobTypeCommands {
     /** They are parts of routes. */
     private static final Set<String> RESERVED = Set.of("runs", "schedules", "times");
 
-    private static final String SETTINGS = " description?:string url?:string secret?:string attempts_max?:integer"
-            + " backoff_ms?:integer timeout_ms?:integer concurrency?:integer";
-    private static final String SHOWN = "type:string handler:string description?:string queue:string url?:string"
-            + " attempts_max:integer backoff_ms:integer timeout_ms:integer concurrency?:integer created_ms?:integer"
-            + " paused:boolean waiting:integer running:integer completed:integer dead_letters:integer";
     private static final List<String> WITHOUT_READ = List.of("type", "queue");
     private static final ListQuerySchema<JobType> FIELDS = ListQuerySchema.of("type", JobType::id)
             .text("handler", JobType::handler)
             .text("description", JobType::description)
             .time("created_ms", JobType::createdMs)
             .searching("type", "description");
-
-    private static final LogCommand CREATE = command(
-                    "jobs.create_type", ProjectPermission.CONFIGURE, "Creates a type of job with its queue.")
-            .at("POST", JOBS)
-            .takes("type:string handler:string" + SETTINGS)
-            .answers(SHOWN + " secret?:string")
-            .status(201);
-    private static final LogCommand LIST = FIELDS.declare(
-            command("jobs.list", ProjectPermission.READ, "Lists the types of jobs with the figures of their queues.")
-                    .at("GET", JOBS));
-    private static final LogCommand GET = command("jobs.get_type", ProjectPermission.READ, "Shows a type of job.")
-            .at("GET", ONE)
-            .takes("type:string")
-            .answers(SHOWN);
-    private static final LogCommand UPDATE = command(
-                    "jobs.update_type",
-                    ProjectPermission.CONFIGURE,
-                    "Changes those settings of a type of job that are given.")
-            .at("PUT", ONE)
-            .takes("type:string" + SETTINGS)
-            .answers(JobReplyFilter.optional(SHOWN, WITHOUT_READ));
-    private static final LogCommand DELETE = command(
-                    "jobs.delete_type",
-                    ProjectPermission.CONFIGURE,
-                    "Deletes a type of job with its queue and its history.")
-            .at("DELETE", ONE)
-            .takes("type:string")
-            .answers("type:string deleted:boolean");
-
-    static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE);
 
     private final JobCounters counters;
     private final LogProjectStore store;
@@ -95,27 +68,23 @@ final class JobTypeCommands {
         this.webhooks = webhooks;
     }
 
-    static LogCommand command(String name, ProjectPermission right, String summary) {
-        return LogCommand.of(name, right, summary).with(LogCommand.Trait.ON_QUEUES);
-    }
-
-    Map<LogCommand, ExtensionHandler> handlers() {
+    Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                CREATE, request -> jobStore.with(contents -> create(contents, request)),
-                LIST, this::list,
-                GET,
-                        request -> ExtensionReply.of(json(jobStore.with(
-                                contents -> JobTypeRegistry.named(contents, request, ProjectPermission.READ)))),
-                UPDATE, request -> jobStore.with(contents -> update(contents, request)),
-                DELETE,
-                        request -> jobStore.with(contents -> delete(
-                                contents, JobTypeRegistry.named(contents, request, ProjectPermission.CONFIGURE))));
+                JobTypeDescriptors.CREATE_TYPE, request -> jobStore.with(contents -> create(contents, request)),
+                JobTypeDescriptors.LIST, this::list,
+                JobTypeDescriptors.GET_TYPE,
+                        request -> ExtensionReply.of(json(
+                                jobStore.with(contents -> JobTypeRegistry.named(contents, request, Permission.READ)))),
+                JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.with(contents -> update(contents, request)),
+                JobTypeDescriptors.DELETE_TYPE,
+                        request -> jobStore.with(contents ->
+                                delete(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE))));
     }
 
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
-        String id = LogProjectStore.checkId("type of job", request.text("type"));
-        request.caller().requireQueue(ProjectPermission.CONFIGURE, JobType.queue(id));
-        String handler = request.choice("handler", "", List.of(JobType.WORKER, JobType.WEBHOOK));
+        String id = LogProjectStore.checkId("type of job", request.text(TYPE));
+        request.caller().requireQueue(Permission.CONFIGURE, JobType.queue(id));
+        String handler = request.choice(HANDLER, "", List.of(JobType.WORKER, JobType.WEBHOOK));
         List<JobType> all = JobTypeRegistry.all(contents);
         if (RESERVED.contains(id) || all.stream().anyMatch(type -> type.id().equals(id))) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the name '" + id + "' of a type of job is taken");
@@ -123,32 +92,32 @@ final class JobTypeCommands {
         if (all.size() >= TYPES_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " types of jobs");
         }
-        String secret = handler.equals(JobType.WEBHOOK) && !request.has("secret") ? WebhookSignature.newSecret() : "";
+        String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
         ObjectNode json = json(
                 save(contents, JobType.of(id, handler, "", secret, store.clock().millis()), request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 
     private ExtensionReply update(JobStore.Contents contents, ExtensionRequest request) {
-        JobType type = save(contents, JobTypeRegistry.named(contents, request, ProjectPermission.CONFIGURE), request);
+        JobType type = save(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE), request);
         return ExtensionReply.of(JobReplyFilter.to(request, type.id(), json(type), WITHOUT_READ));
     }
 
     private JobType save(JobStore.Contents contents, JobType before, ExtensionRequest request) {
         boolean isWebhook = before.handler().equals(JobType.WEBHOOK);
-        if (!isWebhook && Stream.of("url", "secret", "concurrency").anyMatch(request::has)) {
+        if (!isWebhook && (request.has(URL) || request.has(SECRET) || request.has(CONCURRENCY))) {
             throw ExtensionRequest.invalid("url, secret and concurrency are only for the handler webhook");
         }
         JobType type = new JobType(
                 before.id(),
                 before.handler(),
-                request.line("description", before.description()),
-                isWebhook ? WebhookClient.url(request.text("url", before.url())) : "",
-                request.text("secret", before.secret()),
-                (int) request.integer("attempts_max", before.attemptsMax(), 1, 100),
-                request.integer("backoff_ms", before.backoffMs(), 10, 3_600_000),
-                request.integer("timeout_ms", before.timeoutMs(), 100, TIMEOUT_MAX.toMillis()),
-                (int) request.integer("concurrency", before.concurrency(), 1, CONCURRENCY_MAX),
+                request.line(DESCRIPTION, before.description()),
+                isWebhook ? WebhookClient.url(request.text(URL, before.url())) : "",
+                request.text(SECRET, before.secret()),
+                (int) request.integer(ATTEMPTS_MAX, before.attemptsMax(), 1, 100),
+                request.integer(BACKOFF_MS, before.backoffMs(), 10, 3_600_000),
+                request.integer(TIMEOUT_MS, before.timeoutMs(), 100, TIMEOUT_MAX.toMillis()),
+                (int) request.integer(CONCURRENCY, before.concurrency(), 1, CONCURRENCY_MAX),
                 before.createdMs());
         if (isWebhook) {
             var _ = WebhookSignature.key(type.secret());
@@ -163,7 +132,7 @@ final class JobTypeCommands {
         return FIELDS.answer(
                 request,
                 jobStore.with(JobTypeRegistry::all).stream()
-                        .filter(type -> request.caller().mayQueue(ProjectPermission.READ, type.queue())),
+                        .filter(type -> request.caller().mayQueue(Permission.READ, type.queue())),
                 this::json);
     }
 

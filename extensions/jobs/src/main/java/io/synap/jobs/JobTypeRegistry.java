@@ -1,8 +1,10 @@
 package io.synap.jobs;
 
+import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
+
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -32,8 +34,8 @@ final class JobTypeRegistry {
     }
 
     /** Only a caller with the right learns whether the type exists. */
-    static JobType named(JobStore.Contents contents, ExtensionRequest request, ProjectPermission right) {
-        String id = LogProjectStore.checkId("type of job", request.text("type"));
+    static JobType named(JobStore.Contents contents, ExtensionRequest request, Permission right) {
+        String id = LogProjectStore.checkId("type of job", request.text(TYPE));
         request.caller().requireQueue(right, JobType.queue(id));
         JobType type = find(contents, id);
         type.require(request.caller(), right);

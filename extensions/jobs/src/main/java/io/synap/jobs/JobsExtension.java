@@ -10,11 +10,14 @@ import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
+import io.synap.jobs.descriptor.JobRunDescriptors;
+import io.synap.jobs.descriptor.JobScheduleDescriptors;
+import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.LogAnalysis;
+import io.synap.protocol.command.CommandSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +27,10 @@ import java.util.stream.Stream;
 /** Jobs and their schedules. Stateless. */
 public final class JobsExtension implements Extension {
     @Override
-    public List<LogCommand> commands() {
-        return Stream.of(JobService.COMMANDS).flatMap(List::stream).toList();
+    public List<CommandSpec> commands() {
+        return Stream.of(JobTypeDescriptors.ALL, JobRunDescriptors.ALL, JobScheduleDescriptors.ALL)
+                .flatMap(List::stream)
+                .toList();
     }
 
     @Override

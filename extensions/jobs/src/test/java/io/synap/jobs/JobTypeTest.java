@@ -3,7 +3,7 @@ package io.synap.jobs;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Map;
@@ -13,18 +13,18 @@ class JobTypeTest {
     /** It may do everything with queues but configure them. */
     private static final class Publisher implements ExtensionRequest.Caller {
         @Override
-        public boolean may(ProjectPermission right, String project) {
+        public boolean may(Permission right, String project) {
             return false;
         }
 
         @Override
-        public void require(ProjectPermission right, String project) {
+        public void require(Permission right, String project) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
         @Override
-        public void requireQueue(ProjectPermission right, String queue) {
-            if (right == ProjectPermission.CONFIGURE) {
+        public void requireQueue(Permission right, String queue) {
+            if (right == Permission.CONFIGURE) {
                 throw new SynapException(ErrorCode.NO_PERMISSION, "configure on " + queue);
             }
         }
@@ -36,9 +36,9 @@ class JobTypeTest {
     @Test
     void theRightToPublishDoesNotStartAWebhook() {
         JobType webhook = JobType.of("hook", JobType.WEBHOOK, "", "", 0);
-        JobType.of("mail", JobType.WORKER, "", "", 0).require(new Publisher(), ProjectPermission.WRITE);
-        webhook.require(new Publisher(), ProjectPermission.READ);
-        assertThatThrownBy(() -> webhook.require(new Publisher(), ProjectPermission.WRITE))
+        JobType.of("mail", JobType.WORKER, "", "", 0).require(new Publisher(), Permission.WRITE);
+        webhook.require(new Publisher(), Permission.READ);
+        assertThatThrownBy(() -> webhook.require(new Publisher(), Permission.WRITE))
                 .hasMessageContaining("configure on {logs}:jobs:hook");
     }
 }

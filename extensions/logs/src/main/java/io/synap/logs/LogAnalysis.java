@@ -5,7 +5,6 @@ import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.storage.StorageBudget;
 import io.synap.logs.admin.benchmark.BuiltInBenchmarkCommands;
@@ -44,6 +43,7 @@ import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
+import io.synap.protocol.command.CommandSpec;
 import java.time.Clock;
 import java.util.HashMap;
 import java.util.Map;
@@ -61,7 +61,7 @@ public final class LogAnalysis implements ExtensionService {
     private final SemanticPatternSearch meaning;
     private final KnowledgeSuggester knowledge;
     private final BuiltInBenchmarkCommands benchmarks;
-    private final Map<LogCommand, ExtensionHandler> handlers = new HashMap<>();
+    private final Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
     private volatile @Nullable LogMiningWorker worker;
 
     /** Starts nothing. */
@@ -116,7 +116,7 @@ public final class LogAnalysis implements ExtensionService {
     }
 
     @Override
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return handlers;
     }
 

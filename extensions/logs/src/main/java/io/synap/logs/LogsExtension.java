@@ -10,34 +10,29 @@ import static io.synap.extension.storage.StorageTrait.STATE_SHARE;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
-import io.synap.logs.admin.benchmark.BuiltInBenchmarkCommands;
-import io.synap.logs.admin.project.ProjectCommands;
-import io.synap.logs.analysis.anomaly.AnomalyCommands;
-import io.synap.logs.analysis.classify.ClassificationCommands;
-import io.synap.logs.analysis.correlation.CorrelationCommands;
-import io.synap.logs.analysis.duration.BottleneckCommands;
-import io.synap.logs.analysis.knowledge.KnowledgeCommands;
-import io.synap.logs.analysis.patterncommand.PatternCommands;
-import io.synap.logs.analysis.report.AnalysisCommands;
-import io.synap.logs.assistant.AssistantCommands;
-import io.synap.logs.assistant.ai.AiGateway;
-import io.synap.logs.assistant.context.PromptContextCommands;
-import io.synap.logs.assistant.ticket.LogTicketCommands;
-import io.synap.logs.export.ExportCommands;
-import io.synap.logs.export.share.ShareLinkCommands;
+import io.synap.logs.descriptor.AiProviderDescriptors;
+import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.logs.descriptor.AssistantDescriptors;
+import io.synap.logs.descriptor.BenchmarkDescriptors;
+import io.synap.logs.descriptor.ClassificationDescriptors;
+import io.synap.logs.descriptor.ExportDescriptors;
+import io.synap.logs.descriptor.FileUploadDescriptors;
+import io.synap.logs.descriptor.FindingDescriptors;
+import io.synap.logs.descriptor.KnowledgeDescriptors;
+import io.synap.logs.descriptor.LogIngestDescriptors;
+import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.descriptor.LogSourceDescriptors;
+import io.synap.logs.descriptor.LokiDescriptors;
+import io.synap.logs.descriptor.PatternDescriptors;
+import io.synap.logs.descriptor.ProjectDescriptors;
+import io.synap.logs.descriptor.ShareLinkDescriptors;
+import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.export.share.ShareLinkPages;
-import io.synap.logs.ingest.shipper.LogLineIngestCommands;
-import io.synap.logs.ingest.source.LogSourceCommands;
-import io.synap.logs.ingest.upload.FileUploadCommands;
 import io.synap.logs.query.loki.LokiApi;
-import io.synap.logs.query.records.LogRecordCommands;
-import io.synap.logs.query.search.SavedSearches;
-import io.synap.logs.query.search.SearchCommands;
-import io.synap.logs.query.semantic.SemanticSearchCommands;
 import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -48,31 +43,25 @@ import org.jspecify.annotations.Nullable;
 /** Log analysis, and the projects in which the other extensions keep their data. Stateless. */
 public final class LogsExtension implements Extension {
     @Override
-    public List<LogCommand> commands() {
+    public List<CommandSpec> commands() {
         return Stream.of(
-                        ProjectCommands.COMMANDS,
-                        FileUploadCommands.COMMANDS,
-                        SemanticSearchCommands.COMMANDS,
-                        PatternCommands.COMMANDS,
-                        ClassificationCommands.COMMANDS,
-                        KnowledgeCommands.COMMANDS,
-                        LogRecordCommands.COMMANDS,
-                        SearchCommands.COMMANDS,
-                        SavedSearches.COMMANDS,
-                        LokiApi.COMMANDS,
-                        AnalysisCommands.COMMANDS,
-                        PromptContextCommands.COMMANDS,
-                        LogTicketCommands.COMMANDS,
-                        BottleneckCommands.COMMANDS,
-                        ExportCommands.COMMANDS,
-                        ShareLinkCommands.COMMANDS,
-                        AnomalyCommands.COMMANDS,
-                        CorrelationCommands.COMMANDS,
-                        LogLineIngestCommands.COMMANDS,
-                        LogSourceCommands.COMMANDS,
-                        AiGateway.COMMANDS,
-                        AssistantCommands.COMMANDS,
-                        BuiltInBenchmarkCommands.COMMANDS)
+                        ProjectDescriptors.ALL,
+                        FileUploadDescriptors.ALL,
+                        LogIngestDescriptors.ALL,
+                        LogSourceDescriptors.ALL,
+                        PatternDescriptors.ALL,
+                        ClassificationDescriptors.ALL,
+                        KnowledgeDescriptors.ALL,
+                        LogSearchDescriptors.ALL,
+                        LokiDescriptors.ALL,
+                        FindingDescriptors.ALL,
+                        AnalysisDescriptors.ALL,
+                        TicketDescriptors.ALL,
+                        ExportDescriptors.ALL,
+                        ShareLinkDescriptors.ALL,
+                        AiProviderDescriptors.ALL,
+                        AssistantDescriptors.ALL,
+                        BenchmarkDescriptors.ALL)
                 .flatMap(List::stream)
                 .toList();
     }
@@ -99,7 +88,7 @@ public final class LogsExtension implements Extension {
 
     @Override
     public @Nullable ErrorBody errorBody(String command, ErrorCode code, String detail, boolean isPage) {
-        if (code.retryIsSafe() && command.equals(LogLineIngestCommands.BULK_NAME)) {
+        if (code.retryIsSafe() && command.equals(LogIngestDescriptors.BULK.name())) {
             // rsyslog would drop its lines after JSON.
             return new ErrorBody(detail + "\n", "");
         }

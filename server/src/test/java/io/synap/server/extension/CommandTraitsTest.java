@@ -15,7 +15,8 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand.Trait;
+import io.synap.logs.descriptor.AiProviderDescriptors;
+import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -41,8 +42,8 @@ import org.slf4j.LoggerFactory;
 /** What the server does for commands that are slow, ask an AI model, are public, or are for administrators. */
 @Timeout(120)
 class CommandTraitsTest {
-    private static final StubLogCommand AI = StubLogCommand.of("POST", Trait.AI);
-    private static final StubLogCommand PUBLIC = StubLogCommand.of("POST", Trait.PUBLIC);
+    private static final StubLogCommand AI = StubLogCommand.of("POST", AiProviderDescriptors.TEST_AI);
+    private static final StubLogCommand PUBLIC = StubLogCommand.of("POST", ShareLinkDescriptors.OPEN_SHARE);
     private static final String KEY = "the-key-of-the-administrator";
     private static final String[] ADMIN = {"Authorization", "Bearer " + KEY};
     private static final ExtensionReply DONE = ExtensionReply.of(Map.of());
@@ -181,7 +182,7 @@ class CommandTraitsTest {
         appender.start();
         logger.addAppender(appender);
         logger.setLevel(Level.DEBUG);
-        String template = PUBLIC.command().routes().getFirst().path();
+        String template = PUBLIC.command().routes().getFirst().template();
         try {
             PUBLIC.answers(server, _ -> {
                 throw new IllegalStateException("a defect that the test wants");
@@ -213,7 +214,8 @@ class CommandTraitsTest {
 
     @Test
     void allRightsOnLogsDoNotAdministerTheServer() {
-        String path = StubLogCommand.of("GET", Trait.ADMINISTERS).path();
+        String path =
+                StubLogCommand.of("GET", AiProviderDescriptors.LIST_BREAKERS).path();
         String grant = "{\"permissions\":[{\"resource\":\"logs\",\"actions\":[\"*\"]}],\"username\":\"ann\"}";
         String[] ann = {
             "Authorization",

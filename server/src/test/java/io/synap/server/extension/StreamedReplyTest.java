@@ -7,7 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.client.tls.TlsFiles;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
+import io.synap.logs.descriptor.AiProviderDescriptors;
+import io.synap.logs.descriptor.ExportDescriptors;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Answers that a handler writes while they are sent. */
 @Timeout(120)
 class StreamedReplyTest {
-    private static final StubLogCommand STREAM = StubLogCommand.of("GET", LogCommand.Trait.STREAMS);
+    private static final StubLogCommand STREAM = StubLogCommand.of("GET", ExportDescriptors.EXPORT_ANALYSIS_HTML);
     private static final String HASTY = "http.idle_timeout_seconds=1";
     private static final byte[] MEGABYTE = new byte[1 << 20];
 
@@ -204,7 +205,7 @@ class StreamedReplyTest {
     }
 
     private static double counted() {
-        String route = STREAM.command().routes().getFirst().path();
+        String route = STREAM.command().routes().getFirst().template();
         return server.get("/metrics")
                 .text()
                 .lines()
@@ -318,7 +319,7 @@ class StreamedReplyTest {
             withoutChunksOnlyAWholeAnswerEndsNormally(leader, follower);
             aStallEndsWriterAndConnection(leader, follower);
             assertThat(follower.send("HEAD", STREAM.path(), "").status()).isEqualTo(200);
-            StubLogCommand operation = StubLogCommand.of("GET", LogCommand.Trait.ADMINISTERS);
+            StubLogCommand operation = StubLogCommand.of("GET", AiProviderDescriptors.LIST_BREAKERS);
             operation.answers(leader, _ -> ExtensionReply.of(Map.of("from", "the leader")));
             assertThat(follower.get(operation.path()).text()).contains("the leader");
         }

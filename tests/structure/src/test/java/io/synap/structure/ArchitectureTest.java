@@ -120,8 +120,16 @@ final class ArchitectureTest {
     }
 
     @Test
+    void descriptorsLoadNoImplementation() {
+        for (String extension : List.of("logs", "jobs", "monitoring", "alerting")) {
+            moduleSeesOnly(extension + ".descriptor", "extension.command", "protocol", "logs.descriptor");
+        }
+    }
+
+    @Test
     void aLayerOfLogAnalysisSeesOnlyEarlierLayers() {
-        List<String> allowed = new ArrayList<>(List.of("extension", "client", "protocol", "analysis"));
+        List<String> allowed =
+                new ArrayList<>(List.of("extension", "client", "protocol", "analysis", "logs.descriptor"));
         for (String layer :
                 List.of("parse", "store", "mining", "ingest", "query", "analysis", "assistant", "export", "admin")) {
             moduleSeesOnly("logs." + layer, allowed.toArray(String[]::new));

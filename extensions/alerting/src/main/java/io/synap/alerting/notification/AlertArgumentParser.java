@@ -3,6 +3,7 @@ package io.synap.alerting.notification;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.store.MetadataStore;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Map;
@@ -19,19 +20,19 @@ public final class AlertArgumentParser {
 
     /** An object with the names and the values of labels. */
     public static SortedMap<String, String> labels(
-            ExtensionRequest request, String name, Map<String, String> otherwise) {
-        if (!request.has(name)) {
+            ExtensionRequest request, Field field, Map<String, String> otherwise) {
+        if (!request.has(field)) {
             return new TreeMap<>(otherwise);
         }
-        JsonNode given = request.arguments().path(name);
+        JsonNode given = request.arguments().path(field.name());
         if (!given.isObject()
                 || given.size() > LABELS_MAX
                 || !given.valueStream().allMatch(JsonNode::isTextual)) {
-            throw ExtensionRequest.invalid(name + " must be an object with at most " + LABELS_MAX + " strings");
+            throw ExtensionRequest.invalid(field + " must be an object with at most " + LABELS_MAX + " strings");
         }
         SortedMap<String, String> labels = new TreeMap<>();
-        given.forEachEntry(
-                (label, value) -> labels.put(label(name, label), ExtensionRequest.checkLine(name, value.asText())));
+        given.forEachEntry((label, value) ->
+                labels.put(label(field.name(), label), ExtensionRequest.checkLine(field.name(), value.asText())));
         return labels;
     }
 

@@ -7,8 +7,6 @@ import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.ProjectRooms;
@@ -51,11 +49,6 @@ final class AlertHistory {
             .attributes((row, name) -> row.labels().getOrDefault(name, ""))
             .searching("rule", "summary", "example")
             .orderedBy("time_ms", true);
-
-    static final LogCommand LIST = FIELDS.declare(LogCommand.of(
-                    "logs.alert_history", ProjectPermission.READ, "Lists when alerts have fired and were resolved.")
-            .at("GET", NotificationCommands.ALERTS + "/history")
-            .takes("project:string"));
 
     private AlertHistory() {}
 

@@ -1,19 +1,25 @@
 package io.synap.alerting.notification;
 
+import static io.synap.alerting.descriptor.NotificationDescriptors.COMMENT;
+import static io.synap.alerting.descriptor.NotificationDescriptors.DURATION_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.ENDS_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.MATCHERS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.STARTS_MS;
+import static io.synap.logs.descriptor.LogFields.ID;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -22,7 +28,6 @@ final class AlertSilenceCommands {
     private static final int SILENCES_MAX = 100;
     private static final int ALL_SILENCES_MAX = 5000;
     private static final long MILLIS_MAX = Duration.ofDays(366).toMillis();
-    private static final String ALL = NotificationCommands.ALERTS + "/silences";
 
     private record Row(AlertSilence silence, String state) {}
 
@@ -35,28 +40,6 @@ final class AlertSilenceCommands {
             .searching("comment")
             .orderedBy("ends_ms", true);
 
-    private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_silence",
-                    ProjectPermission.CONFIGURE,
-                    "Holds back the notifications of some alerts for a time.")
-            .at("POST", ALL)
-            .takes("project:string id?:string matchers?:object starts_ms?:integer ends_ms?:integer"
-                    + " duration_ms?:integer comment?:string")
-            .answers("project:string id:string matchers:object starts_ms:integer ends_ms:integer comment:string"
-                    + " state:string")
-            .status(201);
-    private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_silences", ProjectPermission.READ, "Lists the silences of a project.")
-                    .at("GET", ALL)
-                    .takes("project:string"));
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_silence", ProjectPermission.CONFIGURE, "Deletes a silence.")
-            .at("DELETE", ALL + "/{id}")
-            .takes(NotificationChannelCommands.NAMED)
-            .answers("id:string deleted:boolean");
-
-    static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, DELETE);
-
     private final LogProjectStore store;
     private final MetadataStore catalogue;
 
@@ -65,34 +48,34 @@ final class AlertSilenceCommands {
         this.catalogue = store.catalogue();
     }
 
-    Map<LogCommand, ExtensionHandler> handlers() {
+    Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                CREATE,
+                NotificationDescriptors.CREATE_SILENCE,
                 request -> catalogue.exclusively(() -> create(request)),
-                LIST,
+                NotificationDescriptors.LIST_SILENCES,
                 this::list,
-                DELETE,
+                NotificationDescriptors.DELETE_SILENCE,
                 this::delete);
     }
 
     private ExtensionReply create(ExtensionRequest request) {
         String project = catalogue.project(request.project()).id();
         long now = store.clock().millis();
-        if (request.has("ends_ms") == request.has("duration_ms")) {
+        if (request.has(ENDS_MS) == request.has(DURATION_MS)) {
             throw ExtensionRequest.invalid("a silence needs either ends_ms or duration_ms");
         }
-        long starts = request.integer("starts_ms", now, 0, now + MILLIS_MAX);
+        long starts = request.integer(STARTS_MS, now, 0, now + MILLIS_MAX);
         long from = Math.max(starts, now);
         long ends = request.integer(
-                "ends_ms", from + request.integer("duration_ms", 0, 1, MILLIS_MAX), from + 1, from + MILLIS_MAX);
+                ENDS_MS, from + request.integer(DURATION_MS, 0, 1, MILLIS_MAX), from + 1, from + MILLIS_MAX);
         AlertSilence silence = new AlertSilence(
                 project,
                 LogProjectStore.checkId(
-                        "silence", request.text("id", UUID.randomUUID().toString())),
-                AlertArgumentParser.labels(request, "matchers", Map.of()),
+                        "silence", request.text(ID, UUID.randomUUID().toString())),
+                AlertArgumentParser.labels(request, MATCHERS, Map.of()),
                 starts,
                 ends,
-                request.line("comment", ""));
+                request.line(COMMENT, ""));
         catalogue.list(AlertSilence.KIND, project).stream()
                 .filter(each -> each.endsMs() <= now)
                 .forEach(ended -> catalogue.remove(AlertSilence.KIND, project, ended.id()));
@@ -117,7 +100,7 @@ final class AlertSilenceCommands {
 
     private ExtensionReply delete(ExtensionRequest request) {
         String project = catalogue.project(request.project()).id();
-        String id = request.text("id");
+        String id = request.text(ID);
         if (catalogue.find(AlertSilence.KIND, project, id).isEmpty()) {
             throw new SynapException(ErrorCode.SILENCE_NOT_FOUND, "the project has no silence '" + id + "'");
         }

@@ -1,6 +1,16 @@
 package io.synap.alerting.notification;
 
+import static io.synap.alerting.descriptor.NotificationDescriptors.ATTEMPTS_MAX;
+import static io.synap.alerting.descriptor.NotificationDescriptors.BACKOFF_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.ROOM;
+import static io.synap.alerting.descriptor.NotificationDescriptors.SECRET;
+import static io.synap.alerting.descriptor.NotificationDescriptors.TO;
+import static io.synap.alerting.descriptor.NotificationDescriptors.TYPE;
+import static io.synap.alerting.descriptor.NotificationDescriptors.URL;
+import static io.synap.logs.descriptor.LogFields.ID;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomSettings;
@@ -8,14 +18,14 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -25,20 +35,10 @@ import java.util.function.BiFunction;
 
 /** Creates, lists, changes and deletes the channels of a project. Thread-safe. */
 final class NotificationChannelCommands {
-    static final String ONE = NotificationCommands.ALERTS + "/channels/{id}";
-    static final String NAMED = "project:string id:string";
-
     private static final int CHANNELS_MAX = 20;
     private static final int ALL_CHANNELS_MAX = 1000;
     private static final int RECIPIENTS_MAX = 20;
     private static final int ROOM_EVENTS = 10_000;
-
-    private static final String ALL = NotificationCommands.ALERTS + "/channels";
-    private static final String SETTINGS =
-            " room?:string url?:string secret?:string to?:array attempts_max?:integer backoff_ms?:integer";
-    private static final String SHOWN = NAMED + " type:string room?:string url?:string to?:array attempts_max:integer"
-            + " backoff_ms:integer created_ms:integer waiting:integer dead_letters:integer"
-            + " dead_letters_dropped:integer last_attempt_ms?:integer last_error?:string";
 
     /** The type of channel that takes each argument. */
     private static final Map<String, String> TYPES = Map.of(
@@ -56,40 +56,6 @@ final class NotificationChannelCommands {
             .time("created_ms", NotificationChannel::createdMs)
             .searching("id");
 
-    private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_channel",
-                    ProjectPermission.CONFIGURE,
-                    "Creates a channel for the notifications of alerts.")
-            .at("POST", ALL)
-            .takes(NAMED + " type:string" + SETTINGS)
-            .answers(SHOWN + " secret?:string")
-            .status(201);
-    private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_channels", ProjectPermission.READ, "Lists the channels of a project.")
-                    .at("GET", ALL)
-                    .takes("project:string"));
-    private static final LogCommand GET = LogCommand.of(
-                    "logs.get_channel", ProjectPermission.READ, "Shows a channel with the state of its queue.")
-            .at("GET", ONE)
-            .takes(NAMED)
-            .answers(SHOWN);
-    private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_channel",
-                    ProjectPermission.CONFIGURE,
-                    "Changes those settings of a channel that are given.")
-            .at("PUT", ONE)
-            .takes(NAMED + SETTINGS)
-            .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_channel",
-                    ProjectPermission.CONFIGURE,
-                    "Deletes a channel that no rule uses, with its queue.")
-            .at("DELETE", ONE)
-            .takes(NAMED)
-            .answers("id:string deleted:boolean");
-
-    static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE);
-
     private final LogProjectStore store;
     private final MetadataStore catalogue;
     private final NotificationDispatcher channels;
@@ -103,31 +69,35 @@ final class NotificationChannelCommands {
         this.users = users;
     }
 
-    Map<LogCommand, ExtensionHandler> handlers() {
+    Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.ofEntries(
-                Map.entry(CREATE, request -> catalogue.exclusively(() -> create(request))),
-                Map.entry(LIST, this::list),
-                Map.entry(GET, request -> ExtensionReply.of(json(named(request)))),
                 Map.entry(
-                        UPDATE,
+                        NotificationDescriptors.CREATE_CHANNEL,
+                        request -> catalogue.exclusively(() -> create(request))),
+                Map.entry(NotificationDescriptors.LIST_CHANNELS, this::list),
+                Map.entry(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(json(named(request)))),
+                Map.entry(
+                        NotificationDescriptors.UPDATE_CHANNEL,
                         request -> catalogue.exclusively(() -> ExtensionReply.of(json(save(named(request), request))))),
-                Map.entry(DELETE, request -> catalogue.exclusively(() -> delete(named(request)))));
+                Map.entry(
+                        NotificationDescriptors.DELETE_CHANNEL,
+                        request -> catalogue.exclusively(() -> delete(named(request)))));
     }
 
     private NotificationChannel named(ExtensionRequest request) {
-        return channels.find(request.project(), request.text("id"));
+        return channels.find(request.project(), request.text(ID));
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        String id = LogProjectStore.checkId("channel", request.text("id"));
+        String id = LogProjectStore.checkId("channel", request.text(ID));
         AlertArgumentParser.checkFree(
                 catalogue, NotificationChannel.KIND, request.project(), id, CHANNELS_MAX, ALL_CHANNELS_MAX);
-        String type = request.text("type");
+        String type = request.text(TYPE);
         if (!TYPES.containsValue(type)) {
             throw ExtensionRequest.invalid("type must be room, webhook or email");
         }
         String secret =
-                type.equals(NotificationChannel.WEBHOOK) && !request.has("secret") ? WebhookSignature.newSecret() : "";
+                type.equals(NotificationChannel.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
         long now = store.clock().millis();
         ObjectNode json = json(save(
                 new NotificationChannel(request.project(), id, type, "", "", secret, List.of(), 12, 5_000, now),
@@ -137,7 +107,7 @@ final class NotificationChannelCommands {
 
     private NotificationChannel save(NotificationChannel before, ExtensionRequest request) {
         TYPES.forEach((argument, type) -> {
-            if (request.has(argument) && !type.equals(before.type())) {
+            if (request.arguments().hasNonNull(argument) && !type.equals(before.type())) {
                 throw ExtensionRequest.invalid(argument + " is only for a channel of the type " + type);
             }
         });
@@ -145,21 +115,21 @@ final class NotificationChannelCommands {
                 before.project(),
                 before.id(),
                 before.type(),
-                request.line("room", before.room()),
-                request.has("url") ? WebhookClient.url(request.text("url")) : before.url(),
-                request.text("secret", before.secret()),
-                request.texts("to", before.to(), RECIPIENTS_MAX),
-                (int) request.integer("attempts_max", before.attemptsMax(), 1, 100),
-                request.integer("backoff_ms", before.backoffMs(), 100, 600_000),
+                request.line(ROOM, before.room()),
+                request.has(URL) ? WebhookClient.url(request.text(URL)) : before.url(),
+                request.text(SECRET, before.secret()),
+                request.texts(TO, before.to(), RECIPIENTS_MAX),
+                (int) request.integer(ATTEMPTS_MAX, before.attemptsMax(), 1, 100),
+                request.integer(BACKOFF_MS, before.backoffMs(), 100, 600_000),
                 before.createdMs());
         if (channel.room().isEmpty() && channel.url().isEmpty() && channel.to().isEmpty()) {
             throw ExtensionRequest.invalid("a channel needs room, url or to, as its type says");
         }
-        if (request.has("secret")) {
+        if (request.has(SECRET)) {
             var _ = WebhookSignature.key(channel.secret());
         }
         channels.check(channel);
-        if (request.has("room")) {
+        if (request.has(ROOM)) {
             openRoom(request.caller(), channel.room());
         }
         channels.save(channel);
@@ -167,10 +137,10 @@ final class NotificationChannelCommands {
     }
 
     private void openRoom(ExtensionRequest.Caller caller, String room) {
-        caller.requireTargetRoom(ProjectPermission.WRITE, room);
+        caller.requireTargetRoom(Permission.WRITE, room);
         BlockingRooms<String> rooms = store.client().rooms().blocking();
         if (!ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.info(room))) {
-            caller.requireTargetRoom(ProjectPermission.CONFIGURE, room);
+            caller.requireTargetRoom(Permission.CONFIGURE, room);
             rooms.getOrCreate(room, RoomSettings.unchanged().keepEvents(ROOM_EVENTS));
         }
     }

@@ -1,7 +1,11 @@
 package io.synap.alerting.notification;
 
+import static io.synap.alerting.descriptor.NotificationDescriptors.MESSAGE_IDS;
+import static io.synap.logs.descriptor.LogFields.ID;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.DeadLetterFilter;
@@ -12,11 +16,10 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -35,7 +38,6 @@ final class NotificationDeliveryCommands {
     private static final Duration TEST_WAIT = Duration.ofSeconds(2);
 
     private static final int PAGE_LETTERS = 1000;
-    private static final String DEAD = NotificationChannelCommands.ONE + "/dead-letters";
 
     private record Letter(long messageId, String reason, String error, int attempts, long diedMs) {
         static Letter of(StoredMessage message) {
@@ -57,34 +59,6 @@ final class NotificationDeliveryCommands {
             .searching("error")
             .orderedBy("died_ms", true);
 
-    private static final LogCommand TEST = LogCommand.of(
-                    "logs.test_channel",
-                    ProjectPermission.CONFIGURE,
-                    "Sends a notification to a channel, with one attempt.")
-            .at("POST", NotificationChannelCommands.ONE + "/test")
-            .takes(NotificationChannelCommands.NAMED)
-            .answers("id:string status:string error?:string");
-    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
-                    "logs.list_dead_notifications", ProjectPermission.READ, "Lists what a channel has not delivered.")
-            .at("GET", DEAD)
-            .takes(NotificationChannelCommands.NAMED));
-    private static final LogCommand REDRIVE = LogCommand.of(
-                    "logs.redrive_notifications",
-                    ProjectPermission.CONFIGURE,
-                    "Sends the dead letters of a channel again.")
-            .at("POST", DEAD + "/redrive")
-            .takes(NotificationChannelCommands.NAMED + " message_ids?:array")
-            .answers("count:integer");
-    private static final LogCommand PURGE = LogCommand.of(
-                    "logs.purge_dead_notifications",
-                    ProjectPermission.CONFIGURE,
-                    "Deletes the dead letters of a channel.")
-            .at("DELETE", DEAD)
-            .takes(NotificationChannelCommands.NAMED)
-            .answers("count:integer");
-
-    static final List<LogCommand> COMMANDS = List.of(TEST, LIST, REDRIVE, PURGE);
-
     private final LogProjectStore store;
     private final NotificationDispatcher channels;
     private final BlockingQueues<byte[]> queues;
@@ -95,19 +69,19 @@ final class NotificationDeliveryCommands {
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
-    Map<LogCommand, ExtensionHandler> handlers() {
+    Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.ofEntries(
-                Map.entry(TEST, request -> test(named(request))),
-                Map.entry(LIST, this::list),
-                Map.entry(REDRIVE, this::redrive),
-                Map.entry(PURGE, request -> {
+                Map.entry(NotificationDescriptors.TEST_CHANNEL, request -> test(named(request))),
+                Map.entry(NotificationDescriptors.LIST_DEAD_NOTIFICATIONS, this::list),
+                Map.entry(NotificationDescriptors.REDRIVE_NOTIFICATIONS, this::redrive),
+                Map.entry(NotificationDescriptors.PURGE_DEAD_NOTIFICATIONS, request -> {
                     NotificationChannel channel = named(request);
                     return changed(channel, queues.deadLetters().purge(channel.queue()));
                 }));
     }
 
     private NotificationChannel named(ExtensionRequest request) {
-        NotificationChannel channel = channels.find(request.project(), request.text("id"));
+        NotificationChannel channel = channels.find(request.project(), request.text(ID));
         channels.restoreQueue(channel.project(), channel.id());
         return channel;
     }
@@ -174,10 +148,10 @@ final class NotificationDeliveryCommands {
 
     private ExtensionReply redrive(ExtensionRequest request) {
         NotificationChannel channel = named(request);
-        Set<String> wanted = Set.copyOf(request.texts("message_ids", List.of(), PAGE_LETTERS));
+        Set<String> wanted = Set.copyOf(request.texts(MESSAGE_IDS, List.of(), PAGE_LETTERS));
         List<Long> ids = letters(channel)
                 .map(Letter::messageId)
-                .filter(id -> !request.has("message_ids") || wanted.contains(id.toString()))
+                .filter(id -> !request.has(MESSAGE_IDS) || wanted.contains(id.toString()))
                 .sorted()
                 .toList();
         return changed(

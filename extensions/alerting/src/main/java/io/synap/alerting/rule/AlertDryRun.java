@@ -29,7 +29,6 @@ record AlertDryRun(
         @Nullable AlertNotification notification,
         List<String> channels,
         boolean partial) {
-    static final String SHOWN = "alerts:array groups_omitted:integer notification:any channels:array partial:boolean";
 
     private static final Duration TIME_MAX = Duration.ofSeconds(2);
 

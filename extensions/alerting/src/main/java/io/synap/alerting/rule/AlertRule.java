@@ -1,5 +1,14 @@
 package io.synap.alerting.rule;
 
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.CHANNELS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.COOLDOWN_MS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.ENABLED;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.FOR_MS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.INTERVAL_MS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.LABELS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.SEVERITY;
+import static io.synap.logs.descriptor.LogFields.NAME;
+
 import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.alerting.notification.AlertOrigin;
 import io.synap.extension.command.ExtensionRequest;
@@ -46,20 +55,20 @@ record AlertRule(
         AlertOrigin changed = new AlertOrigin(
                 origin.project(),
                 id(),
-                request.line("name", origin.name()),
-                request.choice("severity", origin.severity(), List.of("info", "warning", "critical")),
-                AlertArgumentParser.labels(request, "labels", origin.labels()),
-                request.texts("channels", origin.channels(), CHANNELS_MAX),
-                request.integer("for_ms", origin.forMs(), 0, DAY_MILLIS),
-                request.integer("cooldown_ms", origin.cooldownMs(), 0, 7 * DAY_MILLIS));
+                request.line(NAME, origin.name()),
+                request.choice(SEVERITY, origin.severity(), List.of("info", "warning", "critical")),
+                AlertArgumentParser.labels(request, LABELS, origin.labels()),
+                request.texts(CHANNELS, origin.channels(), CHANNELS_MAX),
+                request.integer(FOR_MS, origin.forMs(), 0, DAY_MILLIS),
+                request.integer(COOLDOWN_MS, origin.cooldownMs(), 0, 7 * DAY_MILLIS));
         AlertTrigger next = trigger.with(request);
         boolean isNew = sinceMs == 0;
         boolean goesOn = enabled && next.equals(trigger);
         return new AlertRule(
                 changed,
                 next,
-                request.integer("interval_ms", intervalMs, 1000, 3_600_000),
-                request.has("enabled") ? request.flag("enabled") : enabled || isNew,
+                request.integer(INTERVAL_MS, intervalMs, 1000, 3_600_000),
+                request.has(ENABLED) ? request.flag(ENABLED) : enabled || isNew,
                 createdMs,
                 now,
                 goesOn ? sinceMs : Math.max(now, sinceMs + 1),

@@ -1,9 +1,13 @@
 package io.synap.alerting.rule;
 
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.PATTERN_ID;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.TYPE;
+import static io.synap.logs.descriptor.LogFields.ID;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.descriptor.AlertRuleDescriptors;
 import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.alerting.notification.AlertStateTracker;
-import io.synap.alerting.notification.NotificationCommands;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.RoomSettings;
@@ -11,13 +15,12 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -31,18 +34,6 @@ import org.jspecify.annotations.Nullable;
 final class AlertRuleCommands {
     private static final int RULES_MAX = 1000;
     private static final int ALL_RULES_MAX = 5000;
-
-    private static final String ALL = NotificationCommands.ALERTS + "/rules";
-    private static final String ONE = ALL + "/{id}";
-    private static final String NAMED = "project:string id:string";
-    private static final String SETTINGS = " name?:string pattern_id?:string level?:string filters?:object"
-            + " group_by?:array window_ms?:integer threshold?:number sensitivity?:string query?:string operator?:string"
-            + " metric?:string min_count?:integer"
-            + " delay_ms?:integer interval_ms?:integer for_ms?:integer cooldown_ms?:integer severity?:string"
-            + " labels?:object channels?:array enabled?:boolean";
-    private static final String SHOWN = NAMED + " type:string" + SETTINGS + " created_ms:integer updated_ms:integer"
-            + " state:string firing:integer pending:integer groups_max:integer groups_omitted:integer"
-            + " last_evaluation_ms?:integer evaluated_until_ms?:integer last_error?:string";
 
     private record Row(AlertRule rule, AlertRuleState.Status status, String error, int groupsMax) {
         String state() {
@@ -89,49 +80,6 @@ final class AlertRuleCommands {
             .searching("id", "summary")
             .orderedBy("started_ms", true);
 
-    private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_alert_rule", ProjectPermission.CONFIGURE, "Creates an alert rule.")
-            .at("POST", ALL)
-            .takes(NAMED + " type:string" + SETTINGS)
-            .answers(SHOWN)
-            .status(201);
-    private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_alert_rules", ProjectPermission.READ, "Lists the alert rules of a project.")
-                    .at("GET", ALL)
-                    .takes("project:string"));
-    private static final LogCommand GET = LogCommand.of(
-                    "logs.get_alert_rule", ProjectPermission.READ, "Shows an alert rule with its state.")
-            .at("GET", ONE)
-            .takes(NAMED)
-            .answers(SHOWN);
-    private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_alert_rule",
-                    ProjectPermission.CONFIGURE,
-                    "Changes those settings of an alert rule that are given.")
-            .at("PUT", ONE)
-            .takes(NAMED + " type?:string" + SETTINGS)
-            .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_alert_rule",
-                    ProjectPermission.CONFIGURE,
-                    "Deletes an alert rule, and resolves its alerts.")
-            .at("DELETE", ONE)
-            .takes(NAMED)
-            .answers("id:string deleted:boolean");
-    private static final LogCommand TRY = LogCommand.of(
-                    "logs.try_alert_rule",
-                    ProjectPermission.READ,
-                    "Shows what an alert rule would send, and stores nothing.")
-            .at("POST", NotificationCommands.ALERTS + "/dry-run")
-            .takes("project:string id?:string type?:string" + SETTINGS)
-            .answers(AlertDryRun.SHOWN);
-    private static final LogCommand ACTIVE = ACTIVE_FIELDS.declare(
-            LogCommand.of("logs.list_alerts", ProjectPermission.READ, "Lists the alerts that are pending or firing.")
-                    .at("GET", NotificationCommands.ALERTS)
-                    .takes("project:string"));
-
-    static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, TRY, ACTIVE);
-
     private final LogProjectStore store;
     private final MetadataStore catalogue;
     private final AlertService alerts;
@@ -144,19 +92,21 @@ final class AlertRuleCommands {
         this.channels = channels;
     }
 
-    Map<LogCommand, ExtensionHandler> handlers() {
+    Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.ofEntries(
-                Map.entry(CREATE, request -> save(request, () -> unused(request))),
-                Map.entry(LIST, request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json)),
-                Map.entry(GET, request -> show(named(request))),
-                Map.entry(UPDATE, request -> save(request, () -> named(request))),
-                Map.entry(DELETE, this::delete),
-                Map.entry(TRY, this::dryRun),
-                Map.entry(ACTIVE, this::active));
+                Map.entry(AlertRuleDescriptors.CREATE_ALERT_RULE, request -> save(request, () -> unused(request))),
+                Map.entry(
+                        AlertRuleDescriptors.LIST_ALERT_RULES,
+                        request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json)),
+                Map.entry(AlertRuleDescriptors.GET_ALERT_RULE, request -> show(named(request))),
+                Map.entry(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> named(request))),
+                Map.entry(AlertRuleDescriptors.DELETE_ALERT_RULE, this::delete),
+                Map.entry(AlertRuleDescriptors.TRY_ALERT_RULE, this::dryRun),
+                Map.entry(AlertRuleDescriptors.LIST_ALERTS, this::active));
     }
 
     private AlertRule named(ExtensionRequest request) {
-        String id = request.text("id");
+        String id = request.text(ID);
         return catalogue
                 .find(AlertRule.KIND, catalogue.project(request.project()).id(), id)
                 .orElseThrow(
@@ -164,14 +114,14 @@ final class AlertRuleCommands {
     }
 
     private AlertRule unused(ExtensionRequest request) {
-        String id = LogProjectStore.checkId("rule", request.text("id"));
+        String id = LogProjectStore.checkId("rule", request.text(ID));
         AlertArgumentParser.checkFree(catalogue, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
         return AlertRule.blank(request, id, store.clock().millis());
     }
 
     /** It can read all patterns, so it must not hold up the metadata store. */
     private void checkPattern(ExtensionRequest request) {
-        String pattern = request.text(AlertTrigger.PATTERN_ID, "");
+        String pattern = request.text(PATTERN_ID, "");
         if (!pattern.isEmpty()) {
             var _ = new StoredPatternReader(store.rooms(request.project()))
                     .details(StoredPatternReader.checkId(pattern));
@@ -228,10 +178,10 @@ final class AlertRuleCommands {
     private ExtensionReply dryRun(ExtensionRequest request) {
         checkPattern(request);
         // With a type the request is a whole rule, as for its creation.
-        AlertRule before = request.has("type") || !request.has("id")
+        AlertRule before = request.has(TYPE) || !request.has(ID)
                 ? AlertRule.blank(
                         request,
-                        LogProjectStore.checkId("rule", request.text("id", "dry-run")),
+                        LogProjectStore.checkId("rule", request.text(ID, "dry-run")),
                         store.clock().millis())
                 : named(request);
         int rules = catalogue.list(AlertRule.KIND, request.project()).size();

@@ -6,12 +6,12 @@ import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.alerting.notification.NotificationSettings;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
@@ -28,9 +28,6 @@ import org.slf4j.LoggerFactory;
 
 /** The alerts of all projects. While this server may write, it evaluates their rules and delivers. Thread-safe. */
 public final class AlertService implements ExtensionService {
-    public static final List<LogCommand> COMMANDS = Stream.of(AlertRuleCommands.COMMANDS, NotificationCommands.COMMANDS)
-            .flatMap(List::stream)
-            .toList();
 
     private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
     private static final int THREADS = 4;
@@ -74,8 +71,8 @@ public final class AlertService implements ExtensionService {
     }
 
     @Override
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        Map<LogCommand, ExtensionHandler> all = new HashMap<>(new AlertRuleCommands(store, this, channels).handlers());
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        Map<CommandSpec, ExtensionHandler> all = new HashMap<>(new AlertRuleCommands(store, this, channels).handlers());
         all.putAll(NotificationCommands.handlers(store, channels, this::rulesOfChannel));
         return all;
     }

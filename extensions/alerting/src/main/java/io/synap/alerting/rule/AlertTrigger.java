@@ -1,7 +1,21 @@
 package io.synap.alerting.rule;
 
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.DELAY_MS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.FILTERS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.GROUP_BY;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.LEVEL;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.METRIC;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.MIN_COUNT;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.OPERATOR;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.QUERY;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.SENSITIVITY;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.THRESHOLD;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.TYPE;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.WINDOW_MS;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.descriptor.AlertRuleDescriptors;
 import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
@@ -49,15 +63,15 @@ record AlertTrigger(
     }
 
     static AlertTrigger blank(ExtensionRequest request) {
-        AlertRuleType type = AlertRuleType.of(request.text("type"));
+        AlertRuleType type = AlertRuleType.of(request.text(TYPE));
         String metric = switch (type) {
-            case REQUESTS -> request.text("metric");
-            case PERFORMANCE -> request.text("metric", PerformanceAlertCondition.ALL);
+            case REQUESTS -> request.text(METRIC);
+            case PERFORMANCE -> request.text(METRIC, PerformanceAlertCondition.ALL);
             default -> "";
         };
         // The settings of the server have thresholds for its own metrics.
         boolean hasThreshold = type == AlertRuleType.PERFORMANCE && !metric.startsWith("custom.");
-        if (type.arguments().contains("threshold") && !request.has("threshold") && !hasThreshold) {
+        if (type.arguments().contains("threshold") && !request.has(THRESHOLD) && !hasThreshold) {
             throw ExtensionRequest.invalid("threshold is missing");
         }
         long minCount = type != AlertRuleType.REQUESTS || metric.equals("count") ? 0 : 1;
@@ -67,35 +81,33 @@ record AlertTrigger(
 
     /** With the settings that a request has. */
     AlertTrigger with(ExtensionRequest request) {
-        if (!request.text("type", type.text()).equals(type.text())) {
+        if (!request.text(TYPE, type.text()).equals(type.text())) {
             throw ExtensionRequest.invalid("the type of a rule cannot be changed");
         }
         Stream.of(AlertRuleType.values())
                 .flatMap(other -> other.arguments().stream())
-                .filter(name -> request.has(name) && !type.arguments().contains(name))
+                .filter(name -> request.arguments().hasNonNull(name)
+                        && !type.arguments().contains(name))
                 .forEach(name -> {
                     throw ExtensionRequest.invalid("a rule of the type " + type.text() + " does not take " + name);
                 });
         AlertTrigger next = new AlertTrigger(
                 type,
-                request.line(PATTERN_ID, patternId),
-                request.choice("level", level, PatternSummary.LEVELS),
-                AlertArgumentParser.labels(request, "filters", filters),
-                request.texts("group_by", groupBy, GROUP_LABELS_MAX),
+                request.line(AlertRuleDescriptors.PATTERN_ID, patternId),
+                request.choice(LEVEL, level, PatternSummary.LEVELS),
+                AlertArgumentParser.labels(request, FILTERS, filters),
+                request.texts(GROUP_BY, groupBy, GROUP_LABELS_MAX),
                 request.integer(
-                        "window_ms",
-                        windowMs,
-                        1000,
-                        type == AlertRuleType.ANOMALY ? HOUR_MILLIS : 7 * 24 * HOUR_MILLIS),
-                request.has("threshold") ? number(request.arguments().path("threshold")) : threshold,
-                AnomalySensitivity.of(request.text("sensitivity", sensitivity)).text(),
-                request.text("query", query),
-                request.choice("operator", operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
-                request.integer("delay_ms", delayMs, 0, HOUR_MILLIS),
+                        WINDOW_MS, windowMs, 1000, type == AlertRuleType.ANOMALY ? HOUR_MILLIS : 7 * 24 * HOUR_MILLIS),
+                request.has(THRESHOLD) ? number(request.arguments().path(THRESHOLD.name())) : threshold,
+                AnomalySensitivity.of(request.text(SENSITIVITY, sensitivity)).text(),
+                request.text(QUERY, query),
+                request.choice(OPERATOR, operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
+                request.integer(DELAY_MS, delayMs, 0, HOUR_MILLIS),
                 type == AlertRuleType.REQUESTS
-                        ? request.choice("metric", metric, RequestAlertCondition.METRICS)
-                        : request.line("metric", metric),
-                request.integer("min_count", minCount, 0, Integer.MAX_VALUE));
+                        ? request.choice(METRIC, metric, RequestAlertCondition.METRICS)
+                        : request.line(METRIC, metric),
+                request.integer(MIN_COUNT, minCount, 0, Integer.MAX_VALUE));
         next.check();
         return next;
     }

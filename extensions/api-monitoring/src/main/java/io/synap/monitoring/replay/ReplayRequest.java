@@ -1,8 +1,16 @@
 package io.synap.monitoring.replay;
 
+import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY_ENCODING;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.HEADERS;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.PATH;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.QUERY;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.REDACTED;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.TextTruncation;
+import io.synap.protocol.command.Field;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -57,7 +65,7 @@ final class ReplayRequest {
     ReplayRequest(RequestSnapshot snapshot, ExtensionRequest request) {
         this.request = request;
         placeholder = HttpRedactor.placeholders(snapshot.content().kinds());
-        choice = request.text("redacted", "refuse");
+        choice = request.text(REDACTED, "refuse");
         if (!List.of("refuse", "omit", "send").contains(choice)) {
             throw ExtensionRequest.invalid("redacted must be refuse, omit or send");
         }
@@ -65,7 +73,7 @@ final class ReplayRequest {
         if (!TOKEN.matcher(method).matches() || method.matches("(?i)CONNECT|TRACE")) {
             throw ReplayTargetAllowlist.refused("the method " + method + " is not replayed");
         }
-        path = limited("path", request.text("path", snapshot.text("path")), PATH_CHARS_MAX);
+        path = limited("path", request.text(PATH, snapshot.text("path")), PATH_CHARS_MAX);
         var _ = keeps("/path", path, false);
         query = query(snapshot.content().query());
         headers(snapshot.content().request().headers());
@@ -93,11 +101,11 @@ final class ReplayRequest {
 
     /** A text replaces the query. An object sets parameters, and removes those that are null. */
     private String query(String recorded) {
-        boolean isWhole = request.arguments().path("query").isTextual();
-        Map<String, JsonNode> changes = isWhole ? Map.of() : changes("query");
+        boolean isWhole = request.arguments().path(QUERY.name()).isTextual();
+        Map<String, JsonNode> changes = isWhole ? Map.of() : changes(QUERY);
         List<String> pairs = new ArrayList<>();
         Set<String> set = new HashSet<>();
-        for (String pair : (isWhole ? request.text("query").replaceFirst("^\\?", "") : recorded).split("&", -1)) {
+        for (String pair : (isWhole ? request.text(QUERY).replaceFirst("^\\?", "") : recorded).split("&", -1)) {
             String name = nameOf(pair);
             JsonNode change = changes.get(name);
             if (change == null) {
@@ -131,7 +139,7 @@ final class ReplayRequest {
         headers.putAll(recorded);
         headers.keySet()
                 .removeIf(name -> isReserved(name) || OUTDATED.matcher(name).matches() || ofConnection.contains(name));
-        changes("headers").forEach((given, value) -> {
+        changes(HEADERS).forEach((given, value) -> {
             String name = given.toLowerCase(Locale.ROOT);
             if (value.isNull()) {
                 headers.remove(name);
@@ -155,34 +163,34 @@ final class ReplayRequest {
         return RESERVED.matcher(name.replace('_', '-')).matches();
     }
 
-    private Map<String, JsonNode> changes(String name) {
-        JsonNode given = request.arguments().path(name);
-        if (request.has(name)
+    private Map<String, JsonNode> changes(Field field) {
+        JsonNode given = request.arguments().path(field.name());
+        if (request.has(field)
                 && (!given.isObject()
                         || given.size() > CHANGES_MAX
                         || !given.valueStream().allMatch(JsonNode::isValueNode))) {
-            throw ExtensionRequest.invalid(name + " must be an object of at most " + CHANGES_MAX + " texts or nulls");
+            throw ExtensionRequest.invalid(field + " must be an object of at most " + CHANGES_MAX + " texts or nulls");
         }
         Map<String, JsonNode> changes = new LinkedHashMap<>();
         given.forEachEntry(changes::put);
-        changes.values().forEach(value -> limited("a value of " + name, value.asText(), TEXT_CHARS_MAX));
+        changes.values().forEach(value -> limited("a value of " + field, value.asText(), TEXT_CHARS_MAX));
         return changes;
     }
 
     private byte[] body(RedactedHttpMessage recorded) {
-        JsonNode given = request.arguments().path("body");
-        String encoding = request.text("body_encoding", "text");
+        JsonNode given = request.arguments().path(BODY.name());
+        String encoding = request.text(BODY_ENCODING, "text");
         if (!encoding.equals("text") && !(encoding.equals("base64") && !given.isContainerNode())) {
             throw ExtensionRequest.invalid("body_encoding must be text, or base64 with a body that is a string");
         }
-        if (!request.has("body") && (recorded.truncated() || recorded.binary())) {
+        if (!request.has(BODY) && (recorded.truncated() || recorded.binary())) {
             throw ReplayTargetAllowlist.refused("the snapshot does not have the whole body, because that is "
                     + (recorded.binary() ? "binary" : "cut") + "; give a body");
         }
-        if (request.has("body") && !given.isTextual()) {
+        if (request.has(BODY) && !given.isTextual()) {
             headers.putIfAbsent("content-type", "application/json");
         }
-        String text = !request.has("body") ? recorded.body() : given.isTextual() ? given.asText() : given.toString();
+        String text = !request.has(BODY) ? recorded.body() : given.isTextual() ? given.asText() : given.toString();
         byte[] bytes;
         try {
             bytes = encoding.equals("text") || !given.isTextual()
@@ -191,7 +199,7 @@ final class ReplayRequest {
         } catch (IllegalArgumentException other) {
             throw ExtensionRequest.invalid("body is not Base64");
         }
-        if (request.has("body") && bytes.length > BODY_BYTES_MAX) {
+        if (request.has(BODY) && bytes.length > BODY_BYTES_MAX) {
             throw ExtensionRequest.invalid("body has at most " + BODY_BYTES_MAX + " bytes");
         }
         var _ = keeps("/body", new String(bytes, StandardCharsets.UTF_8), false);

@@ -1,5 +1,14 @@
 package io.synap.monitoring.replay;
 
+import static io.synap.monitoring.descriptor.ReplayDescriptors.DURATION_MS_MIN;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.IGNORE;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.METHOD;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.REPLAY_PATH;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.RULES;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.SAMPLE;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.STATUS;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
@@ -61,20 +70,20 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
     /** With the settings that the request has. */
     RequestCapturePolicy changed(ExtensionRequest request) {
         return new RequestCapturePolicy(
-                request.has("rules") ? rules(request) : rules,
-                request.text("target", target),
-                request.has("ignore") ? ignored(request) : ignore);
+                request.has(RULES) ? rules(request) : rules,
+                request.text(TARGET, target),
+                request.has(IGNORE) ? ignored(request) : ignore);
     }
 
     /** The argument {@code ignore}. */
     static List<String> ignored(ExtensionRequest request) {
-        return FullScanRunner.texts(request, "ignore", ITEMS_MAX).stream()
+        return FullScanRunner.texts(request, IGNORE, ITEMS_MAX).stream()
                 .map(text -> PathGlob.of("a path to ignore", text).text())
                 .toList();
     }
 
     private static List<Rule> rules(ExtensionRequest request) {
-        JsonNode given = request.arguments().path("rules");
+        JsonNode given = request.arguments().path(RULES.name());
         if (!given.isArray() || given.size() > ITEMS_MAX || !given.valueStream().allMatch(JsonNode::isObject)) {
             throw ExtensionRequest.invalid("rules must be an array of at most " + ITEMS_MAX + " objects");
         }
@@ -90,24 +99,24 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
                 throw ExtensionRequest.invalid("a rule has only the fields " + String.join(", ", RULE_FIELDS));
             }
         });
-        String method = given.text("method", "").replace(" ", "").toUpperCase(Locale.ROOT);
+        String method = given.text(METHOD, "").replace(" ", "").toUpperCase(Locale.ROOT);
         if (!METHODS.matcher(method).matches()) {
             throw ExtensionRequest.invalid("method must be such as POST or POST,PUT");
         }
-        String status = given.has("status") ? given.arguments().get("status").toString() : "";
+        String status = given.has(STATUS) ? given.arguments().get("status").toString() : "";
         status = status.replaceAll("[\" ]", "").toLowerCase(Locale.ROOT);
         if (!STATUSES.matcher(status).matches()) {
             throw ExtensionRequest.invalid("status must be such as 404, 5xx or 404,5xx");
         }
         JsonNode sample = given.arguments().path("sample");
-        if (given.has("sample") && !(sample.isNumber() && sample.asDouble() >= 0 && sample.asDouble() <= 1)) {
+        if (given.has(SAMPLE) && !(sample.isNumber() && sample.asDouble() >= 0 && sample.asDouble() <= 1)) {
             throw ExtensionRequest.invalid("sample must be a number from 0 to 1");
         }
         return new Rule(
                 method,
-                PathGlob.of("path", given.text("path", "/**")).text(),
+                PathGlob.of("path", given.text(REPLAY_PATH, "/**")).text(),
                 status,
-                given.integer("duration_ms_min", 0, 0, Integer.MAX_VALUE),
+                given.integer(DURATION_MS_MIN, 0, 0, Integer.MAX_VALUE),
                 sample.asDouble(1));
     }
 }

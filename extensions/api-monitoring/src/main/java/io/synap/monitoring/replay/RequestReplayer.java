@@ -1,5 +1,7 @@
 package io.synap.monitoring.replay;
 
+import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.OutboundTransport;
@@ -75,7 +77,7 @@ final class RequestReplayer {
             ExtensionRequest request,
             HttpRedactor redactor,
             Map<String, String> facts) {
-        String target = request.text("target", policy.target());
+        String target = request.text(TARGET, policy.target());
         if (target.isEmpty()) {
             throw ExtensionRequest.invalid("target is missing, and the project has no default target");
         }

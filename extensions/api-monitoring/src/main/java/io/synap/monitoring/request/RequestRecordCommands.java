@@ -1,16 +1,21 @@
 package io.synap.monitoring.request;
 
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.monitoring.descriptor.RequestRecordDescriptors.FROM;
+import static io.synap.monitoring.descriptor.RequestRecordDescriptors.TO;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.logs.query.records.LogRecordPager;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.monitoring.descriptor.RequestRecordDescriptors;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -60,34 +65,27 @@ public final class RequestRecordCommands {
             .text("geo_source", row -> row.record.geo().source().text())
             .searching("method", "endpoint", "path", "service", "user", "id");
 
-    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
-                    "monitor.list_requests", ProjectPermission.READ, "Lists the records of requests, the newest first.")
-            .at("GET", "/api/v1/monitor/requests")
-            .takes("project?:string from?:any to?:any count?:boolean"));
-
-    public static final List<LogCommand> COMMANDS = List.of(LIST);
-
     private final LogProjectStore store;
 
     public RequestRecordCommands(LogProjectStore store) {
         this.store = store;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(LIST, this::list);
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(RequestRecordDescriptors.LIST_REQUESTS, this::list);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         request.checkRange();
-        long from = request.time("from", Long.MIN_VALUE);
-        long to = request.time("to", Long.MAX_VALUE);
+        long from = request.time(FROM, Long.MIN_VALUE);
+        long to = request.time(TO, Long.MAX_VALUE);
         Predicate<Found> filter = FIELDS.filter(request.arguments())
                 .and(row -> row.record.timeMillis() >= from && row.record.timeMillis() < to);
-        List<String> projects = request.has("project")
+        List<String> projects = request.has(PROJECT)
                 ? List.of(store.catalogue().project(request.project()).id())
                 : store.catalogue()
                         .presentProjects()
-                        .filter(id -> request.caller().may(ProjectPermission.READ, id))
+                        .filter(id -> request.caller().may(Permission.READ, id))
                         .toList();
         return new LogRecordPager(store, request, ProjectRooms.REQUESTS, project -> event -> {
                     List<HttpRequestRecord> records = RequestBatchEncoder.canOverlap(event, from, to)

@@ -1,17 +1,21 @@
 package io.synap.monitoring.trace;
 
+import static io.synap.monitoring.descriptor.TraceDescriptors.CORRELATION_ID;
+import static io.synap.monitoring.descriptor.TraceDescriptors.PROJECT;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.JobRun;
 import io.synap.jobs.JobService;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.descriptor.TraceDescriptors;
 import io.synap.monitoring.replay.RequestSnapshotStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayDeque;
@@ -35,17 +39,6 @@ public final class TraceCommands {
     private static final int SEARCHES_MAX = 2;
     private static final int WAIT_SECONDS_MAX = 30;
 
-    private static final LogCommand GET = LogCommand.of(
-                    "trace.get",
-                    ProjectPermission.READ,
-                    "Shows the events, messages, jobs, requests and logs of a chain as a tree.")
-            .at("GET", "/api/v1/trace/{correlation_id}")
-            .takes("correlation_id:string project?:string from?:any to?:any limit?:integer timeout_ms?:integer")
-            .answers("correlation_id:string ids:array count:integer nodes:array incomplete:array")
-            .with(LogCommand.Trait.SLOW);
-
-    public static final List<LogCommand> COMMANDS = List.of(GET);
-
     private final LogProjectStore store;
     private final LogIndex index;
     private final RequestSnapshotStore snapshots;
@@ -61,12 +54,12 @@ public final class TraceCommands {
         this.jobs = jobs;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(GET, this::get);
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(TraceDescriptors.GET, this::get);
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        String id = request.text("correlation_id");
+        String id = request.text(CORRELATION_ID);
         if (id.isEmpty() || id.length() > TraceNode.TEXT_CHARS_MAX) {
             throw ExtensionRequest.invalid("correlation_id must have 1 to " + TraceNode.TEXT_CHARS_MAX + " characters");
         }
@@ -87,11 +80,11 @@ public final class TraceCommands {
     }
 
     private List<String> projects(ExtensionRequest request) {
-        return request.has("project")
+        return request.has(PROJECT)
                 ? List.of(store.catalogue().project(request.project()).id())
                 : store.catalogue()
                         .presentProjects()
-                        .filter(project -> request.caller().may(ProjectPermission.READ, project))
+                        .filter(project -> request.caller().may(Permission.READ, project))
                         .toList();
     }
 

@@ -7,7 +7,7 @@ import io.synap.client.queue.DeadLetterPage;
 import io.synap.client.queue.MessagePage;
 import io.synap.client.queue.QueuePage;
 import io.synap.client.queue.StoredMessage;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.protocol.command.Permission;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
@@ -36,7 +36,7 @@ final class TraceQueueScan implements TraceSearchState.Scan {
     public boolean next() {
         QueuePage page = queues.list(PAGE, cursor);
         for (String queue : page.names()) {
-            if (chain.caller.mayQueue(ProjectPermission.READ, queue)) {
+            if (chain.caller.mayQueue(Permission.READ, queue)) {
                 scans.add(new OfQueue(queue, false));
                 scans.add(new OfQueue(queue, true));
             }

@@ -1,5 +1,10 @@
 package io.synap.monitoring.trace;
 
+import static io.synap.monitoring.descriptor.TraceDescriptors.FROM;
+import static io.synap.monitoring.descriptor.TraceDescriptors.LIMIT;
+import static io.synap.monitoring.descriptor.TraceDescriptors.TIMEOUT_MS;
+import static io.synap.monitoring.descriptor.TraceDescriptors.TO;
+
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.protocol.error.ErrorCode;
@@ -44,10 +49,10 @@ final class TraceSearchState {
         request.checkRange();
         this.caller = request.caller();
         this.projects = projects;
-        fromMillis = request.time("from", Long.MIN_VALUE);
-        toMillis = request.time("to", Long.MAX_VALUE);
-        limit = (int) request.integer("limit", 200, 1, 1000);
-        time = Duration.ofMillis(request.integer("timeout_ms", 2000, 1, 30_000));
+        fromMillis = request.time(FROM, Long.MIN_VALUE);
+        toMillis = request.time(TO, Long.MAX_VALUE);
+        limit = (int) request.integer(LIMIT, 200);
+        time = Duration.ofMillis(request.integer(TIMEOUT_MS, 2000));
     }
 
     /** Only what the caller may read gets here, so nothing else counts for a limit. Returns whether there is space for more. */

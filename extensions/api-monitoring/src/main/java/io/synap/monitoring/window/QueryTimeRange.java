@@ -1,8 +1,13 @@
 package io.synap.monitoring.window;
 
+import static io.synap.monitoring.descriptor.RequestMetricDescriptors.END_DATE;
+import static io.synap.monitoring.descriptor.RequestMetricDescriptors.START_DATE;
+import static io.synap.monitoring.descriptor.RequestMetricDescriptors.WINDOW_SIZE;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.protocol.command.Field;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -12,7 +17,6 @@ import java.util.regex.Pattern;
  * @param finest the finest level that is still kept at its start
  */
 record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
-    static final String ARGUMENTS = "project?:string startDate?:any endDate?:any";
 
     /** The year 10000. */
     private static final long END_MILLIS = 253_402_300_800_000L;
@@ -23,8 +27,8 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
 
     /** @param lengthMillis without {@code startDate} */
     static QueryTimeRange of(ExtensionRequest request, long nowMillis, long lengthMillis) {
-        long to = time(request, "endDate", nowMillis + 1);
-        long from = time(request, "startDate", Math.max(0, RollupResolution.MINUTE.ceiling(to) - lengthMillis));
+        long to = time(request, END_DATE, nowMillis + 1);
+        long from = time(request, START_DATE, Math.max(0, RollupResolution.MINUTE.ceiling(to) - lengthMillis));
         if (from >= to) {
             throw ExtensionRequest.invalid("startDate must be before endDate, which is the present by default");
         }
@@ -37,23 +41,24 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
         return of(request, END_MILLIS - 1, END_MILLIS);
     }
 
-    private static long time(ExtensionRequest request, String name, long otherwise) {
-        String text = request.arguments().path(name).asText();
+    private static long time(ExtensionRequest request, Field field, long otherwise) {
+        String text = request.arguments().path(field.name()).asText();
         long millis = DATE.matcher(text).matches()
-                ? ListQuerySchema.millis(name, text + "T00:00:00Z")
-                : request.time(name, otherwise);
+                ? ListQuerySchema.millis(field.name(), text + "T00:00:00Z")
+                : request.time(field, otherwise);
         if (millis < 0 || millis > END_MILLIS) {
-            throw ExtensionRequest.invalid(name + " must be in the years 1970 to 9999");
+            throw ExtensionRequest.invalid(field + " must be in the years 1970 to 9999");
         }
         return millis;
     }
 
     /** The argument {@code windowSize} in milliseconds; 0 if the request does not have it. */
     static long size(ExtensionRequest request) {
-        if (!request.has("windowSize")) {
+        if (!request.has(WINDOW_SIZE)) {
             return 0;
         }
-        Matcher parts = SIZE.matcher(request.arguments().path("windowSize").asText());
+        Matcher parts =
+                SIZE.matcher(request.arguments().path(WINDOW_SIZE.name()).asText());
         long number = parts.matches() ? Long.parseLong(parts.group(1)) : 0;
         long millis = number == 0
                 ? 0

@@ -1,15 +1,18 @@
 package io.synap.monitoring.window;
 
+import static io.synap.monitoring.descriptor.RequestMetricDescriptors.ENDPOINT;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.descriptor.RequestMetricDescriptors;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -43,63 +46,24 @@ public final class RequestMetricCommands {
             .integer("lag_ms", Status::lagMs)
             .searching("project");
 
-    /** Its threads also serve the streams of windows. */
-    public static final LogCommand LIST = EndpointMetricsRow.OF_WINDOW.declare(LogCommand.of(
-                    "monitor.list_metrics",
-                    ProjectPermission.READ,
-                    "Lists the windows of each endpoint, the newest first.")
-            .at("GET", METRICS)
-            .takes(QueryTimeRange.ARGUMENTS + " windowSize?:any"));
-
-    private static final LogCommand AGGREGATE = EndpointKey.FIELDS.declareFilters(LogCommand.of(
-                    "monitor.get_aggregate",
-                    ProjectPermission.READ,
-                    "Adds up the requests of a range, as a series and in total.")
-            .at("GET", METRICS + "/aggregate")
-            .takes(QueryTimeRange.ARGUMENTS + " windowSize?:any")
-            .answers("data:array total:object error:any metadata:object"));
-
-    private static final LogCommand ENDPOINTS = EndpointMetricsRow.OF_RANGE.declare(LogCommand.of(
-                    "monitor.list_endpoints",
-                    ProjectPermission.READ,
-                    "Lists the endpoints of a range, the busiest first.")
-            .at("GET", "/api/v1/monitor/endpoints")
-            .takes(QueryTimeRange.ARGUMENTS));
-
-    private static final LogCommand COUNTRIES = COUNTRY_FIELDS.declare(LogCommand.of(
-                    "monitor.list_countries",
-                    ProjectPermission.READ,
-                    "Lists the countries of a range, the busiest first.")
-            .at("GET", "/api/v1/monitor/countries")
-            .takes(QueryTimeRange.ARGUMENTS + " service?:any method?:any endpoint?:any"));
-
-    private static final LogCommand STATUS = STATUS_FIELDS.declare(LogCommand.of(
-                    "monitor.list_status",
-                    ProjectPermission.READ,
-                    "Lists how many records of each project are in its windows.")
-            .at("GET", METRICS + "/status")
-            .takes("project?:string"));
-
-    public static final List<LogCommand> COMMANDS = List.of(LIST, AGGREGATE, ENDPOINTS, COUNTRIES, STATUS);
-
     private final LogProjectStore store;
 
     public RequestMetricCommands(LogProjectStore store) {
         this.store = store;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.ofEntries(
-                Map.entry(LIST, this::list),
-                Map.entry(AGGREGATE, this::aggregate),
-                Map.entry(ENDPOINTS, this::endpoints),
-                Map.entry(COUNTRIES, this::countries),
-                Map.entry(STATUS, this::status));
+                Map.entry(RequestMetricDescriptors.LIST_METRICS, this::list),
+                Map.entry(RequestMetricDescriptors.GET_AGGREGATE, this::aggregate),
+                Map.entry(RequestMetricDescriptors.LIST_ENDPOINTS, this::endpoints),
+                Map.entry(RequestMetricDescriptors.LIST_COUNTRIES, this::countries),
+                Map.entry(RequestMetricDescriptors.LIST_STATUS, this::status));
     }
 
     private List<String> projects(ExtensionRequest request) {
         return RollupQuery.projects(
-                store, request.arguments(), id -> request.caller().may(ProjectPermission.READ, id));
+                store, request.arguments(), id -> request.caller().may(Permission.READ, id));
     }
 
     private RollupQuery reading(ExtensionRequest request) {
@@ -148,7 +112,7 @@ public final class RequestMetricCommands {
         ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
         ArrayNode data = json.putArray("data");
         RequestAggregate total = new RequestAggregate();
-        String endpoint = request.arguments().path("endpoint").textValue();
+        String endpoint = request.arguments().path(ENDPOINT.name()).textValue();
         for (long point = first; point < end; point++) {
             RequestAggregate totals = sums.getOrDefault(point, new RequestAggregate());
             total.add(totals.encode());

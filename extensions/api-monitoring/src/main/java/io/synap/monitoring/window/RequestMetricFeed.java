@@ -1,8 +1,6 @@
 package io.synap.monitoring.window;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -20,11 +18,6 @@ import java.util.function.Predicate;
  * metrics and leaves out those between. Confined to one thread at a time.
  */
 public final class RequestMetricFeed {
-    /** The filters, as {@link LogCommand#takes} has them. */
-    public static final String ARGUMENTS = EndpointKey.FIELDS
-            .declareFilters(LogCommand.of("", ProjectPermission.READ, "").takes("project?:string"))
-            .takes();
-
     public static final int PROJECTS_MAX = 100;
 
     /** They stay on the heap while the client does not read. */

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.monitoring.request.HttpCapture;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.InputStream;
@@ -34,12 +34,12 @@ class RequestReplayerTest {
     private static final RedactionSettings SECRETS = new RedactionSettings(false, Map.of());
     private static final ExtensionRequest.Caller CALLER = new ExtensionRequest.Caller() {
         @Override
-        public boolean may(ProjectPermission right, String project) {
+        public boolean may(Permission right, String project) {
             return true;
         }
 
         @Override
-        public void require(ProjectPermission right, String project) {}
+        public void require(Permission right, String project) {}
 
         @Override
         public void completed(String type, boolean succeeded, Map<String, Object> data) {}

@@ -1,8 +1,9 @@
 package io.synap.extension.command;
 
+import io.synap.protocol.command.CommandSpec;
 import java.io.IOException;
 
-/** Executes a {@link LogCommand}, on a thread that may wait. Thread-safe. */
+/** Executes a {@link CommandSpec}, on a thread that may wait. Thread-safe. */
 public interface ExtensionHandler {
     /**
      * Returns the answer. The code of a {@code SynapException} or a {@code SynapClientException} reaches the caller.

@@ -2,6 +2,7 @@ package io.synap.extension.command;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.command.CommandTrait;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -20,7 +21,7 @@ public sealed interface ExtensionReply {
     record Bytes(int status, Map<String, String> headers, ByteBuffer body) implements ExtensionReply {}
 
     /**
-     * An answer of any length, for a command that {@link LogCommand.Trait#STREAMS} and a request that {@link ExtensionRequest#isRouted}.
+     * An answer of any length, for a command that {@link CommandTrait#STREAMS} and a request that {@link ExtensionRequest#isRouted}.
      * The writer runs on the thread of the handler, but not for HEAD, so it must open what it reads itself.
      *
      * @param headers with the Content-Type

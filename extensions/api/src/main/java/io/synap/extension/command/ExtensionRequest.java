@@ -1,9 +1,16 @@
 package io.synap.extension.command;
 
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.extension.command.ExtensionFields.TO;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.settings.LinkSettings;
 import io.synap.extension.text.TextTruncation;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.InputStream;
@@ -11,21 +18,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A call of a {@link LogCommand}. The server has refused arguments that the command does not take. Confined to one thread.
+ * A call of a {@link CommandSpec}. The server has refused arguments that the command does not take. Confined to one thread.
  *
  * @param arguments from the path, the query and the body; those of a path or a query are strings
  * @param headers of an HTTP request, with names in lower case
- * @param body as it was sent, possibly compressed; empty for {@link LogCommand.Body#ARGUMENTS}. For
- *     {@link LogCommand.Body#BYTES}, {@code readAllBytes} makes no copy
+ * @param body as it was sent, possibly compressed; empty for a JSON body. For
+ *     a body of the kind BYTES, {@code readAllBytes} makes no copy
  */
 public record ExtensionRequest(
         ObjectNode arguments, Map<String, String> headers, InputStream body, Caller caller, Heap heap) {
     /** The client of a request, with its permissions. Thread-safe. */
     public interface Caller {
-        boolean may(ProjectPermission right, String project);
+        boolean may(Permission right, String project);
 
         /** @throws SynapException NO_PERMISSION */
-        void require(ProjectPermission right, String project);
+        void require(Permission right, String project);
 
         default boolean mayReadRoom(String room) {
             return false;
@@ -37,7 +44,7 @@ public record ExtensionRequest(
         }
 
         /** @throws SynapException NO_PERMISSION, also for a room that belongs to the server */
-        default void requireTargetRoom(ProjectPermission right, String room) {
+        default void requireTargetRoom(Permission right, String room) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
@@ -46,12 +53,12 @@ public record ExtensionRequest(
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
-        default boolean mayQueue(ProjectPermission right, String queue) {
+        default boolean mayQueue(Permission right, String queue) {
             return false;
         }
 
         /** @throws SynapException NO_PERMISSION */
-        default void requireQueue(ProjectPermission right, String queue) {
+        default void requireQueue(Permission right, String queue) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
@@ -75,7 +82,7 @@ public record ExtensionRequest(
             return "";
         }
 
-        /** Whether nobody waits for the answer any more. Only a command that is public or {@link LogCommand#isLong} learns that. */
+        /** Whether nobody waits for the answer any more. Only a command that is public or {@link CommandSpec#waits} learns that. */
         default boolean isGone() {
             return false;
         }
@@ -119,12 +126,12 @@ public record ExtensionRequest(
     }
 
     public String project() {
-        return text("project");
+        return text(PROJECT);
     }
 
     /** The project in the arguments, or else in the header of Loki's clients; empty if the request names none. */
     public String namedProject() {
-        return text("project", header("x-scope-orgid"));
+        return text(PROJECT, header("x-scope-orgid"));
     }
 
     /** Empty if the request does not have it. */
@@ -147,30 +154,35 @@ public record ExtensionRequest(
         return (settings.publicUrl().isEmpty() ? header(ORIGIN) : settings.publicUrl()) + path;
     }
 
-    public boolean has(String name) {
-        return arguments.hasNonNull(name);
+    public boolean has(Field field) {
+        return arguments.hasNonNull(field.name());
     }
 
-    public String text(String name) {
-        JsonNode value = arguments.path(name);
+    public String text(Field field) {
+        JsonNode value = arguments.path(field.name());
         if (!value.isTextual()) {
-            throw invalid(name + (has(name) ? " must be a string" : " is missing"));
+            throw invalid(field + (has(field) ? " must be a string" : " is missing"));
         }
         return value.textValue();
     }
 
-    public String text(String name, String otherwise) {
-        return has(name) ? text(name) : otherwise;
+    public String text(Field field, String otherwise) {
+        return has(field) ? text(field) : otherwise;
     }
 
-    public long integer(String name, long otherwise, long min, long max) {
-        if (!has(name)) {
+    /** Within the range that the field declares. */
+    public long integer(Field field, long otherwise) {
+        return integer(field, otherwise, field.min(), field.max());
+    }
+
+    public long integer(Field field, long otherwise, long min, long max) {
+        if (!has(field)) {
             return otherwise;
         }
-        String wanted = name + " must be an integer from " + min + " to " + max;
+        String wanted = field + " must be an integer from " + min + " to " + max;
         long value;
         try {
-            value = Long.parseLong(arguments.get(name).asText());
+            value = Long.parseLong(arguments.get(field.name()).asText());
         } catch (NumberFormatException other) {
             throw invalid(wanted);
         }
@@ -181,30 +193,33 @@ public record ExtensionRequest(
     }
 
     /** A time in milliseconds since 1970, which can also be written as text. */
-    public long time(String name, long otherwise) {
-        return has(name) ? FilterableField.millis(name, arguments.get(name).asText()) : otherwise;
+    public long time(Field field, long otherwise) {
+        return has(field)
+                ? FilterableField.millis(
+                        field.name(), arguments.get(field.name()).asText())
+                : otherwise;
     }
 
     /** @throws SynapException INVALID_ARGUMENT, unless {@code from} is before {@code to} */
     public void checkRange() {
-        if (time("from", Long.MIN_VALUE) >= time("to", Long.MAX_VALUE)) {
+        if (time(FROM, Long.MIN_VALUE) >= time(TO, Long.MAX_VALUE)) {
             throw invalid("from must be before to");
         }
     }
 
     /** False if the request does not have it. */
-    public boolean flag(String name) {
-        return has(name)
-                && switch (arguments.get(name).asText("?")) {
+    public boolean flag(Field field) {
+        return has(field)
+                && switch (arguments.get(field.name()).asText("?")) {
                     case "", "true", "1" -> true;
                     case "false", "0" -> false;
-                    default -> throw invalid(name + " must be true or false");
+                    default -> throw invalid(field + " must be true or false");
                 };
     }
 
     /** A short text without line breaks. */
-    public String line(String name, String otherwise) {
-        return checkLine(name, text(name, otherwise));
+    public String line(Field field, String otherwise) {
+        return checkLine(field.name(), text(field, otherwise));
     }
 
     public static String checkLine(String name, String text) {
@@ -215,25 +230,25 @@ public record ExtensionRequest(
     }
 
     /** One of some words. */
-    public String choice(String name, String otherwise, List<String> words) {
-        String word = text(name, otherwise);
+    public String choice(Field field, String otherwise, List<String> words) {
+        String word = text(field, otherwise);
         if (!words.contains(word)) {
-            throw invalid(name + " must be one of " + String.join(", ", words));
+            throw invalid(field + " must be one of " + String.join(", ", words));
         }
         return word;
     }
 
     /** An array of different short texts. */
-    public List<String> texts(String name, List<String> otherwise, int max) {
-        if (!has(name)) {
+    public List<String> texts(Field field, List<String> otherwise, int max) {
+        if (!has(field)) {
             return otherwise;
         }
-        JsonNode given = arguments.path(name);
+        JsonNode given = arguments.path(field.name());
         if (!given.isArray() || given.size() > max || !given.valueStream().allMatch(JsonNode::isTextual)) {
-            throw invalid(name + " must be an array of at most " + max + " strings");
+            throw invalid(field + " must be an array of at most " + max + " strings");
         }
         return given.valueStream()
-                .map(each -> checkLine(name, each.asText()))
+                .map(each -> checkLine(field.name(), each.asText()))
                 .distinct()
                 .toList();
     }

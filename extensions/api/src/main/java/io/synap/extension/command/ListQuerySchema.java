@@ -1,5 +1,12 @@
 package io.synap.extension.command;
 
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.LIMIT;
+import static io.synap.extension.command.ExtensionFields.OFFSET;
+import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -32,7 +39,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * var FIELDS = ListQuerySchema.of("id", Item::id).text("name", Item::name).searching("id", "name");
- * LogCommand LIST = FIELDS.declare(LogCommand.of(…).at(…).takes("project:string"));
  * ExtensionReply list(ExtensionRequest request) { return FIELDS.answer(request, rows, row -> json(row)); }
  * }</pre>
  *
@@ -42,13 +48,7 @@ public final class ListQuerySchema<T> {
     /** The start of the name of an attribute in a filter. */
     public static final String ATTRIBUTES = "attributes.";
 
-    /** The argument of some lists that adds the cursor after each row to the metadata, for a reader that uses a part of a page. */
-    public static final String ROW_CURSORS = "row_cursors";
-
     private static final int LIMIT_DEFAULT = 100;
-    private static final int LIMIT_MAX = 1000;
-    /** The rows before the offset are kept on the heap. */
-    private static final int OFFSET_MAX = 10_000;
 
     private static final int FILTERS_MAX = 32;
     private static final int SEARCH_CHARS_MAX = 256;
@@ -147,20 +147,6 @@ public final class ListQuerySchema<T> {
         return new ListQuerySchema<>(id, all, searched, order, attributes);
     }
 
-    /** Makes it a command that answers a list, and that takes each field as a filter for equality. */
-    public LogCommand declare(LogCommand command) {
-        return declareFilters(command).listing();
-    }
-
-    /** Makes it a command that takes {@code search} and the filters on these fields, and answers something other than a list. */
-    public LogCommand declareFilters(LogCommand command) {
-        String taken = " " + command.takes().replace("?", "");
-        return command.filtering(fields.keySet().stream()
-                .filter(name -> !taken.contains(" " + name + ":"))
-                .map(name -> name + "?:any ")
-                .collect(Collectors.joining("", "", "search?:string")));
-    }
-
     /** The rows that pass {@code search} and all filters among these arguments. Other arguments are ignored. Thread-safe. */
     public Predicate<T> filter(ObjectNode arguments) {
         List<Predicate<T>> all = new ArrayList<>();
@@ -243,12 +229,12 @@ public final class ListQuerySchema<T> {
      */
     public ExtensionReply answer(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
         Predicate<T> filter = filter(request.arguments());
-        FilterableField<T> by = field(request.text("order_by", order.field()));
+        FilterableField<T> by = field(request.text(ORDER_BY, order.field()));
         Order wanted = new Order(
                 by.name(), isDescending(request, order.descending() && by.name().equals(order.field())));
         Comparator<Place> ascending = (one, other) -> FilterableField.compare(one.key(), other.key());
         Comparator<Place> places = (wanted.descending() ? ascending.reversed() : ascending).thenComparing(Place::id);
-        Place after = request.has("cursor") ? place(request, wanted) : null;
+        Place after = request.has(CURSOR) ? place(request, wanted) : null;
         int offset = offset(request);
         int limit = limit(request);
 
@@ -281,7 +267,7 @@ public final class ListQuerySchema<T> {
                 (long) matching.size(),
                 first.size() > offset + limit ? cursor(wanted, page.getLast().place()) : null);
         if (request.flag(ROW_CURSORS)) {
-            ArrayNode cursors = reply.json().withArray("/metadata/" + ROW_CURSORS);
+            ArrayNode cursors = reply.json().withArray("/metadata/" + ROW_CURSORS.name());
             page.forEach(row -> cursors.add(cursor(wanted, row.place())));
         }
         return reply;
@@ -308,12 +294,12 @@ public final class ListQuerySchema<T> {
     }
 
     public static int limit(ExtensionRequest request) {
-        return (int) request.integer("limit", LIMIT_DEFAULT, 1, LIMIT_MAX);
+        return (int) request.integer(LIMIT, LIMIT_DEFAULT);
     }
 
     public static int offset(ExtensionRequest request) {
-        int offset = (int) request.integer("offset", 0, 0, OFFSET_MAX);
-        if (offset > 0 && request.has("cursor")) {
+        int offset = (int) request.integer(OFFSET, 0);
+        if (offset > 0 && request.has(CURSOR)) {
             throw ExtensionRequest.invalid("a request has an offset or a cursor, not both");
         }
         return offset;
@@ -321,7 +307,7 @@ public final class ListQuerySchema<T> {
 
     /** Reads the argument {@code order}. */
     public static boolean isDescending(ExtensionRequest request, boolean otherwise) {
-        return switch (request.text("order", otherwise ? "desc" : "asc").toLowerCase(Locale.ROOT)) {
+        return switch (request.text(ORDER, otherwise ? "desc" : "asc").toLowerCase(Locale.ROOT)) {
             case "asc" -> false;
             case "desc" -> true;
             default -> throw ExtensionRequest.invalid("order must be asc or desc");
@@ -344,7 +330,7 @@ public final class ListQuerySchema<T> {
     private static Place place(ExtensionRequest request, Order order) {
         Cursor cursor;
         try {
-            cursor = SnakeCaseJson.read(Base64.getUrlDecoder().decode(request.text("cursor")), Cursor.class);
+            cursor = SnakeCaseJson.read(Base64.getUrlDecoder().decode(request.text(CURSOR)), Cursor.class);
         } catch (IllegalArgumentException | UncheckedIOException other) {
             throw invalidCursor();
         }

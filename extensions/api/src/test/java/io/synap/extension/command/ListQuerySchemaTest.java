@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -37,12 +38,12 @@ class ListQuerySchemaTest {
 
     private static final ExtensionRequest.Caller NOBODY = new ExtensionRequest.Caller() {
         @Override
-        public boolean may(ProjectPermission right, String project) {
+        public boolean may(Permission right, String project) {
             throw new AssertionError();
         }
 
         @Override
-        public void require(ProjectPermission right, String project) {
+        public void require(Permission right, String project) {
             throw new AssertionError();
         }
 

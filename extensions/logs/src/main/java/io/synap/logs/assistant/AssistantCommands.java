@@ -1,19 +1,24 @@
 package io.synap.logs.assistant;
 
+import static io.synap.logs.descriptor.AssistantDescriptors.AI;
+import static io.synap.logs.descriptor.AssistantDescriptors.FRESH;
+import static io.synap.logs.descriptor.AssistantDescriptors.PREVIEW;
+import static io.synap.logs.descriptor.AssistantDescriptors.STREAM;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.redaction.InvisibleCharacterFilter;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.assistant.PromptCache.Prepared;
 import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.logs.descriptor.AssistantDescriptors;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -26,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands that explain and chat. Model output is only forwarded; nothing reads or executes it. Thread-safe. */
 public final class AssistantCommands {
-
     /** Where the server-sent events of an answer go. */
     private interface Events {
         void send(String type, JsonNode data) throws IOException;
@@ -39,35 +43,6 @@ public final class AssistantCommands {
     private static final int ANSWER_TOKENS = 2048;
     private static final String EVENTS = "text/event-stream";
     private static final String JSON = "application/json";
-
-    private static final String OPTIONS =
-            " analysis?:string ai?:string budget?:integer answer_tokens?:integer fresh?:boolean preview?:boolean"
-                    + " stream?:boolean";
-    private static final String ANSWER =
-            "answer?:string answered_by?:string notice?:string analysis:any pattern_ids:array knowledge_ids:array"
-                    + " provider?:string model?:string input_tokens?:integer output_tokens?:integer cost?:any"
-                    + " cached?:boolean truncated?:boolean prompt?:object";
-
-    private static final LogCommand EXPLAIN = LogCommand.of(
-                    "logs.explain",
-                    ProjectPermission.READ,
-                    "Explains a pattern, an entry or an analysis, by a model or by rules.")
-            .at("POST", LogCommand.PROJECT + "/explain")
-            .takes("project:string pattern_id?:string text?:string" + OPTIONS)
-            .answers(ANSWER)
-            .answersAs(JSON, EVENTS)
-            .with(LogCommand.Trait.AI, LogCommand.Trait.STREAMS);
-    private static final LogCommand CHAT = LogCommand.of(
-                    "logs.chat",
-                    ProjectPermission.READ,
-                    "Answers a question about an analysis, by a model or by rules.")
-            .at("POST", LogCommand.PROJECT + "/chat")
-            .takes("project:string message?:string messages?:array" + OPTIONS)
-            .answers(ANSWER)
-            .answersAs(EVENTS, JSON)
-            .with(LogCommand.Trait.AI, LogCommand.Trait.STREAMS);
-
-    public static final List<LogCommand> COMMANDS = List.of(EXPLAIN, CHAT);
 
     private final LogProjectStore store;
     private final AiGateway ai;
@@ -84,14 +59,14 @@ public final class AssistantCommands {
         this.knowledge = knowledge;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                EXPLAIN,
+                AssistantDescriptors.EXPLAIN,
                         request -> reply(
                                 request,
                                 AssistantQuery.toExplain(request),
                                 request.header("accept").contains(EVENTS)),
-                CHAT,
+                AssistantDescriptors.CHAT,
                         request -> reply(
                                 request,
                                 AssistantQuery.toChat(request),
@@ -101,20 +76,21 @@ public final class AssistantCommands {
 
     private ExtensionReply reply(ExtensionRequest request, AssistantQuery query, boolean streamsByDefault)
             throws IOException {
-        String mode = request.text("ai", "auto");
+        String mode = request.text(AI, "auto");
         if (!MODES.contains(mode)) {
             throw ExtensionRequest.invalid("ai must be auto, required or off");
         }
-        int answerTokens = (int) request.integer("answer_tokens", ANSWER_TOKENS, 1, AiGateway.ANSWER_TOKENS_MAX);
+        int answerTokens = (int)
+                request.integer(AssistantDescriptors.ANSWER_TOKENS, ANSWER_TOKENS, 1, AiGateway.ANSWER_TOKENS_MAX);
         ParsedRequest parsedRequest = new ParsedRequest(
-                query, mode, new AiGateway.Options(answerTokens, request.flag("fresh"), request.caller()::isGone));
-        if (request.flag("preview")) {
+                query, mode, new AiGateway.Options(answerTokens, request.flag(FRESH), request.caller()::isGone));
+        if (request.flag(PREVIEW)) {
             Prepared prepared = prepare(parsedRequest);
             return ExtensionReply.of(prepared.sources()
                     .deepCopy()
                     .<ObjectNode>set("prompt", SnakeCaseJson.MAPPER.valueToTree(prepared.prompt())));
         }
-        if (!request.isRouted() || !(request.has("stream") ? request.flag("stream") : streamsByDefault)) {
+        if (!request.isRouted() || !(request.has(STREAM) ? request.flag(STREAM) : streamsByDefault)) {
             return ExtensionReply.of(answer(parsedRequest, null));
         }
         return new ExtensionReply.Stream(

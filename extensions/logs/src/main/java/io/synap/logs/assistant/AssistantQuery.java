@@ -1,9 +1,16 @@
 package io.synap.logs.assistant;
 
+import static io.synap.logs.descriptor.AssistantDescriptors.ANALYSIS;
+import static io.synap.logs.descriptor.AssistantDescriptors.MESSAGE;
+import static io.synap.logs.descriptor.AssistantDescriptors.MESSAGES;
+import static io.synap.logs.descriptor.AssistantDescriptors.PATTERN_ID;
+import static io.synap.logs.descriptor.AssistantDescriptors.TEXT;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.InvisibleCharacterFilter;
 import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.logs.descriptor.AssistantDescriptors;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -24,16 +31,16 @@ record AssistantQuery(
     private static final int CHAT_CHARS_MAX = 200_000;
 
     static AssistantQuery toExplain(ExtensionRequest request) {
-        if (request.has("pattern_id") && request.has("text")) {
+        if (request.has(PATTERN_ID) && request.has(TEXT)) {
             throw ExtensionRequest.invalid("give either pattern_id or text");
         }
-        return of(request, request.has("text") ? checked("text", request.text("text")) : "", List.of());
+        return of(request, request.has(TEXT) ? checked("text", request.text(TEXT)) : "", List.of());
     }
 
     static AssistantQuery toChat(ExtensionRequest request) {
-        JsonNode given = request.arguments().path("messages");
+        JsonNode given = request.arguments().path(MESSAGES.name());
         List<AiGateway.Message> messages = new ArrayList<>();
-        if (request.has("messages") && (!given.isArray() || given.size() > MESSAGES_MAX)) {
+        if (request.has(MESSAGES) && (!given.isArray() || given.size() > MESSAGES_MAX)) {
             throw ExtensionRequest.invalid(
                     "messages must be an array of at most " + MESSAGES_MAX + "; leave out the oldest");
         }
@@ -51,8 +58,8 @@ record AssistantQuery(
             throw ExtensionRequest.invalid(
                     "messages have at most " + CHAT_CHARS_MAX + " characters; leave out the oldest");
         }
-        if (request.has("message")) {
-            messages.add(AiGateway.Message.user(request.text("message")));
+        if (request.has(MESSAGE)) {
+            messages.add(AiGateway.Message.user(request.text(MESSAGE)));
         }
         if (messages.isEmpty() || !messages.getLast().fromUser()) {
             throw ExtensionRequest.invalid(
@@ -64,8 +71,8 @@ record AssistantQuery(
 
     private static AssistantQuery of(ExtensionRequest request, String text, List<AiGateway.Message> messages) {
         return new AssistantQuery(
-                request.project(), request.text("analysis", ""), request.text("pattern_id", ""), text, messages, (int)
-                        request.integer("budget", BUDGET, 0, BUDGET_MAX));
+                request.project(), request.text(ANALYSIS, ""), request.text(PATTERN_ID, ""), text, messages, (int)
+                        request.integer(AssistantDescriptors.BUDGET, BUDGET, 0, BUDGET_MAX));
     }
 
     private static String checked(String what, String text) {

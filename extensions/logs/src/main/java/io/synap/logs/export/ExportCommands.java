@@ -1,51 +1,29 @@
 package io.synap.logs.export;
 
+import static io.synap.logs.descriptor.ExportDescriptors.EXPORT_ID;
+import static io.synap.logs.descriptor.ExportDescriptors.PARTIAL;
+import static io.synap.logs.descriptor.ExportDescriptors.REDACT;
+import static io.synap.logs.descriptor.ExportDescriptors.TABLE;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.analysis.report.CompletedAnalysis;
-import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.descriptor.ExportDescriptors;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** The routes that export analyses and records. Thread-safe. */
 public final class ExportCommands {
-    private static final String OF_CSV = " columns?:string delimiter?:string bom?:boolean excel?:boolean";
-    private static final Map<LogCommand, ExportFormat> OF_ANALYSES = new LinkedHashMap<>();
-    private static final Map<LogCommand, ExportFormat> OF_RECORDS = new LinkedHashMap<>();
-
-    static {
-        for (ExportFormat format : ExportFormat.values()) {
-            String options = " redact?:boolean" + (format == ExportFormat.CSV ? OF_CSV : "");
-            String tables = format == ExportFormat.HTML ? "" : " table?:string partial?:boolean";
-            OF_ANALYSES.put(
-                    command("analysis", "an analysis", "/analyses/{id}", format)
-                            .takes("project:string id:string" + tables + options),
-                    format);
-            if (format != ExportFormat.HTML) {
-                OF_RECORDS.put(
-                        FilteredRecordScan.declare(command("records", "the records of a project", "", format)
-                                .takes("project:string q?:string" + options)),
-                        format);
-            }
-        }
-    }
-
-    public static final List<LogCommand> COMMANDS = Stream.concat(
-                    OF_ANALYSES.keySet().stream(), OF_RECORDS.keySet().stream())
-            .toList();
-
     private final LogProjectStore store;
     private final ReportExporter exports;
 
@@ -54,20 +32,15 @@ public final class ExportCommands {
         this.exports = exports;
     }
 
-    private static LogCommand command(String name, String what, String path, ExportFormat format) {
-        return LogCommand.of(
-                        "logs.export_" + name + "_" + format.text(),
-                        ProjectPermission.READ,
-                        "Exports " + what + " as " + (format == ExportFormat.JSONL ? "JSON lines" : format) + ".")
-                .at("GET", LogCommand.PROJECT + path + "/export/" + format.text())
-                .with(LogCommand.Trait.STREAMS)
-                .answersAs(format.media());
-    }
-
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        Map<LogCommand, ExtensionHandler> all = new HashMap<>();
-        OF_ANALYSES.forEach((command, format) -> all.put(command, request -> ofAnalysis(request, format)));
-        OF_RECORDS.forEach((command, format) -> all.put(command, request -> ofRecords(request, format)));
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        Map<CommandSpec, ExtensionHandler> all = new HashMap<>();
+        all.put(ExportDescriptors.EXPORT_ANALYSIS_HTML, request -> ofAnalysis(request, ExportFormat.HTML));
+        all.put(ExportDescriptors.EXPORT_ANALYSIS_JSON, request -> ofAnalysis(request, ExportFormat.JSON));
+        all.put(ExportDescriptors.EXPORT_ANALYSIS_JSONL, request -> ofAnalysis(request, ExportFormat.JSONL));
+        all.put(ExportDescriptors.EXPORT_ANALYSIS_CSV, request -> ofAnalysis(request, ExportFormat.CSV));
+        all.put(ExportDescriptors.EXPORT_RECORDS_JSON, request -> ofRecords(request, ExportFormat.JSON));
+        all.put(ExportDescriptors.EXPORT_RECORDS_JSONL, request -> ofRecords(request, ExportFormat.JSONL));
+        all.put(ExportDescriptors.EXPORT_RECORDS_CSV, request -> ofRecords(request, ExportFormat.CSV));
         return all;
     }
 
@@ -84,14 +57,14 @@ public final class ExportCommands {
     }
 
     private ExtensionReply ofAnalysis(ExtensionRequest request, ExportFormat format) {
-        CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text("id"));
-        boolean redacts = request.flag("redact");
+        CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(EXPORT_ID));
+        boolean redacts = request.flag(REDACT);
         ExportDownload download = new ExportDownload(request, format, store.newRedactor()).about(analysis.id());
         // A name can have what the redaction removes.
         String name = redacts || analysis.name().isEmpty()
                 ? "analysis " + analysis.id().substring(analysis.project().length() + 1)
                 : analysis.name();
-        if (format == ExportFormat.HTML || (format == ExportFormat.JSON && !request.has("table"))) {
+        if (format == ExportFormat.HTML || (format == ExportFormat.JSON && !request.has(TABLE))) {
             return download.of(
                     name, out -> exports.write(analysis, format, new ReportExporter.Options(redacts, false), out));
         }
@@ -106,7 +79,7 @@ public final class ExportCommands {
         ExportRecordReader records = ExportRecordReader.of(store, analysis);
         long all = analysis.report().summary().records();
         long missing = records.missing(() -> !request.caller().isGone()).orElse(all);
-        if (missing > 0 && !request.flag("partial")) {
+        if (missing > 0 && !request.flag(PARTIAL)) {
             throw new SynapException(
                     ErrorCode.RECORDS_EXPIRED,
                     missing + " of the " + all + " records of this analysis have expired or were deleted; partial=true"
@@ -120,7 +93,7 @@ public final class ExportCommands {
     }
 
     private static ExportTable table(ExtensionRequest request, CompletedAnalysis analysis) {
-        String name = request.text("table", analysis.room().isEmpty() ? "records" : "patterns");
+        String name = request.text(TABLE, analysis.room().isEmpty() ? "records" : "patterns");
         if (name.equals("records") && !analysis.room().isEmpty()) {
             throw ExtensionRequest.invalid(
                     "an analysis of a room keeps no records; read the room, or choose another table");
@@ -140,7 +113,7 @@ public final class ExportCommands {
             throws IOException {
         SourceNameLookup names = new SourceNameLookup(store.catalogue(), request.project());
         long count = records.forEach(record -> rows.add(new ExportRow.OfRecord(record, names)), () -> {
-            request.caller().require(ProjectPermission.READ, request.project());
+            request.caller().require(Permission.READ, request.project());
             return !request.caller().isGone();
         });
         if (count < 0) {

@@ -1,5 +1,11 @@
 package io.synap.logs.export;
 
+import static io.synap.logs.descriptor.ExportDescriptors.BOM;
+import static io.synap.logs.descriptor.ExportDescriptors.COLUMNS;
+import static io.synap.logs.descriptor.ExportDescriptors.DELIMITER;
+import static io.synap.logs.descriptor.ExportDescriptors.EXCEL;
+import static io.synap.logs.descriptor.ExportDescriptors.REDACT;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionReply;
@@ -45,7 +51,7 @@ final class ExportDownload {
         facts.put("project", request.project());
 
         facts.put("format", format.text());
-        facts.put("redacted", request.flag("redact"));
+        facts.put("redacted", request.flag(REDACT));
     }
 
     ExportDownload about(String analysis) {
@@ -56,9 +62,9 @@ final class ExportDownload {
     /** @param missing records that belong to the table and are no longer stored */
     ExtensionReply ofTable(ExportTable table, String name, long missing, Content content) {
         List<ExportTable.Column> columns =
-                request.has("columns") ? table.columns(request.text("columns")) : table.columns();
+                request.has(COLUMNS) ? table.columns(request.text(COLUMNS)) : table.columns();
         CsvRowWriter.Dialect dialect = dialect();
-        boolean redacts = request.flag("redact");
+        boolean redacts = request.flag(REDACT);
         UnaryOperator<JsonNode> redacted =
                 table == ExportTable.RECORDS ? new RecordRedactor(redaction)::apply : redaction::apply;
         facts.put("table", table.text());
@@ -95,12 +101,12 @@ final class ExportDownload {
     }
 
     private CsvRowWriter.Dialect dialect() {
-        char delimiter = switch (request.text("delimiter", "comma")) {
+        char delimiter = switch (request.text(DELIMITER, "comma")) {
             case "comma", "," -> ',';
             case "semicolon", ";" -> ';';
             default -> throw ExtensionRequest.invalid("delimiter must be comma or semicolon");
         };
-        return new CsvRowWriter.Dialect(delimiter, request.flag("bom") || request.flag("excel"), request.flag("excel"));
+        return new CsvRowWriter.Dialect(delimiter, request.flag(BOM) || request.flag(EXCEL), request.flag(EXCEL));
     }
 
     /** @param name of the file, without the project and the format */

@@ -2,6 +2,7 @@ package io.synap.server.core.command;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.server.core.extension.ExtensionRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -30,7 +31,7 @@ public final class CommandCatalogue {
                             ServerCommandCatalogue.ALL,
                             AccountCommandCatalogue.ALL,
                             PerformanceCommandCatalogue.ALL,
-                            LogCommandCatalogue.ALL)
+                            ExtensionRegistry.commands())
                     .flatMap(List::stream)
                     .toList())
             .stream()

@@ -4,6 +4,7 @@ import io.synap.extension.Extension;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.storage.StorageTrait;
+import io.synap.protocol.command.CommandSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,6 +30,10 @@ public final class ExtensionRegistry {
     }
 
     private ExtensionRegistry() {}
+
+    public static List<CommandSpec> commands() {
+        return ALL.stream().flatMap(extension -> extension.commands().stream()).toList();
+    }
 
     /** The names with this trait, with their prefix and without a project. */
     public static Set<String> namesWith(StorageTrait trait) {

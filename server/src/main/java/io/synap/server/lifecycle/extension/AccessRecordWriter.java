@@ -1,13 +1,12 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.monitoring.ApiMonitorSettings;
 import io.synap.monitoring.ApiMonitoringService;
+import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.geo.GeoLocationParser;
-import io.synap.monitoring.ingest.RequestIngestCommands;
 import io.synap.monitoring.request.RequestBatchEncoder;
 import io.synap.monitoring.request.RequestCounters;
 import java.time.Clock;
@@ -63,7 +62,7 @@ final class AccessRecordWriter {
         this.options = new AccessRecordSink.Options(
                 settings.paths(),
                 // A server that exports its spans to itself would record each export.
-                RequestIngestCommands.COMMANDS.stream().map(LogCommand::name).toList(),
+                List.of(RequestRecordDescriptors.PUSH.name(), RequestRecordDescriptors.OTLP.name()),
                 Stream.concat(GeoLocationParser.HEADERS.stream(), Stream.of(settings.geoHeader()))
                         .filter(name -> !name.isEmpty())
                         .toList(),

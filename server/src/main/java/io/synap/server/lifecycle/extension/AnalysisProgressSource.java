@@ -2,10 +2,11 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
+import io.synap.logs.descriptor.AnalysisDescriptors;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Permission;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -20,8 +21,7 @@ import java.util.List;
 /** Opens subscriptions to the progress of analyses. Confined to one event loop. */
 public final class AnalysisProgressSource implements SubscriptionSource {
     private static final String COMMAND = "logs.subscribe_analyses";
-    private static final String QUERY = "project?:string analysis_id?:string cursor?:string";
-    private static final FieldSchema ARGUMENTS = FieldSchema.of(QUERY);
+    private static final FieldSchema ARGUMENTS = AnalysisDescriptors.PROGRESS_QUERY;
 
     private final ExtensionHost service;
     private final StreamHandlerRegistry rooms;
@@ -36,8 +36,8 @@ public final class AnalysisProgressSource implements SubscriptionSource {
     public List<SubscriptionRoute> livePaths() {
         String about = "The progress and the end of analyses.";
         return List.of(
-                SubscriptionRoute.webSocket(COMMAND, "/ws/analysis", QUERY, about, this),
-                SubscriptionRoute.events(COMMAND, "/api/v1/analyses/stream", QUERY, about, this));
+                SubscriptionRoute.webSocket(COMMAND, "/ws/analysis", ARGUMENTS, about, this),
+                SubscriptionRoute.events(COMMAND, "/api/v1/analyses/stream", ARGUMENTS, about, this));
     }
 
     @Override
@@ -57,7 +57,7 @@ public final class AnalysisProgressSource implements SubscriptionSource {
                 text == null ? null : project == null ? AnalysisId.parse(text) : AnalysisId.parse(text, project);
         project = id == null ? project : id.project();
         if (project != null) {
-            ExtensionCaller.require(call.identity(), ProjectPermission.READ, project);
+            ExtensionCaller.require(call.identity(), Permission.READ, project);
         }
         ObjectNode start = given.retain("cursor").put("from", "first");
         AnalysisProgressSubscription subscription = new AnalysisProgressSubscription(

@@ -2,10 +2,10 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -143,7 +143,7 @@ final class AnalysisProgressSubscription implements LiveSubscription {
         boolean isWanted = id != null
                 ? id.text().equals(notice.analysisId()) && !hasSentEnd
                 : project == null || project.equals(notice.project());
-        if (isWanted && ExtensionCaller.may(identity, ProjectPermission.READ, notice.project())) {
+        if (isWanted && ExtensionCaller.may(identity, Permission.READ, notice.project())) {
             hasSentEnd = !notice.type().equals("progress");
             sink.send(new Event(notice, cursor));
         }

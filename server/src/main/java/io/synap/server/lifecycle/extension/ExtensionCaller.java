@@ -2,7 +2,6 @@ package io.synap.server.lifecycle.extension;
 
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
@@ -50,24 +49,22 @@ public record ExtensionCaller(
     }
 
     @Override
-    public boolean may(ProjectPermission right, String project) {
+    public boolean may(Permission right, String project) {
         return may(identity, right, project);
     }
 
-    static boolean may(ClientIdentity identity, ProjectPermission right, String project) {
-        return identity.rights()
-                .allow(PermissionDomain.LOGS, permission(right), project.getBytes(StandardCharsets.UTF_8));
+    static boolean may(ClientIdentity identity, Permission right, String project) {
+        return identity.rights().allow(PermissionDomain.LOGS, right, project.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
-    public void require(ProjectPermission right, String project) {
+    public void require(Permission right, String project) {
         require(identity, right, project);
     }
 
-    static void require(ClientIdentity identity, ProjectPermission right, String project) {
+    static void require(ClientIdentity identity, Permission right, String project) {
         if (!may(identity, right, project)) {
-            throw EffectivePermissions.missing(
-                    PermissionDomain.LOGS, permission(right), JsonObjectReader.shorten(project));
+            throw EffectivePermissions.missing(PermissionDomain.LOGS, right, JsonObjectReader.shorten(project));
         }
     }
 
@@ -85,11 +82,10 @@ public record ExtensionCaller(
     }
 
     @Override
-    public void requireTargetRoom(ProjectPermission right, String room) {
+    public void requireTargetRoom(Permission right, String room) {
         byte[] name = room.getBytes(StandardCharsets.UTF_8);
-        if (!identity.rights().allow(PermissionDomain.STREAM, permission(right), name)) {
-            throw EffectivePermissions.missing(
-                    PermissionDomain.STREAM, permission(right), JsonObjectReader.shorten(room));
+        if (!identity.rights().allow(PermissionDomain.STREAM, right, name)) {
+            throw EffectivePermissions.missing(PermissionDomain.STREAM, right, JsonObjectReader.shorten(room));
         }
         access.ensureWritable(Bytes.of(name));
         if (OperationRequester.isRoom(name)) {
@@ -103,14 +99,13 @@ public record ExtensionCaller(
     }
 
     @Override
-    public boolean mayQueue(ProjectPermission right, String queue) {
-        return identity.rights()
-                .allow(PermissionDomain.QUEUE, permission(right), queue.getBytes(StandardCharsets.UTF_8));
+    public boolean mayQueue(Permission right, String queue) {
+        return identity.rights().allow(PermissionDomain.QUEUE, right, queue.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
-    public void requireQueue(ProjectPermission right, String queue) {
-        identity.rights().require(PermissionDomain.QUEUE, permission(right), queue.getBytes(StandardCharsets.UTF_8));
+    public void requireQueue(Permission right, String queue) {
+        identity.rights().require(PermissionDomain.QUEUE, right, queue.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
@@ -121,10 +116,6 @@ public record ExtensionCaller(
     @Override
     public void requireMetrics() {
         identity.rights().requireAll(PermissionDomain.ADMIN, Permission.READ);
-    }
-
-    private static Permission permission(ProjectPermission right) {
-        return Permission.valueOf(right.name());
     }
 
     @Override

@@ -5,17 +5,22 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.monitoring.descriptor.RequestMetricDescriptors;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
@@ -23,6 +28,7 @@ import io.synap.server.data.completion.CompletionPublisher;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -30,11 +36,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Validates log analysis commands on one event loop, and submits them to the {@link ExtensionHost}. Confined to that loop.
+ * Validates the commands of extensions on one event loop, and submits them to the {@link ExtensionHost}. Confined to that loop.
  */
 public final class ExtensionDispatcher {
     private static final String PROJECT = "project";
     private static final int JSON_NODE_BYTES = 64;
+    private static final Set<CommandSpec> SUBSCRIPTIONS = Set.of(
+            LogSearchDescriptors.SUBSCRIBE,
+            LogSearchDescriptors.UNSUBSCRIBE,
+            AnalysisDescriptors.SUBSCRIBE_ANALYSES,
+            RequestMetricDescriptors.SUBSCRIBE);
 
     private final ExtensionHost service;
     private final CompletionPublisher.Reports reports;
@@ -58,16 +69,17 @@ public final class ExtensionDispatcher {
         this.reports = reports;
         this.access = access;
         this.limits = limits;
-        for (LogCommand command : LogCommandCatalogue.DECLARED) {
-            if (command.isNamed()) {
+        for (CommandSpec command : ExtensionRegistry.commands()) {
+            // Subscriptions have their handlers on the event loop.
+            if (command.isNamed() && !SUBSCRIPTIONS.contains(command)) {
                 commands.add(command.name(), call -> byName(command, call));
             }
         }
     }
 
-    private void byName(LogCommand command, CommandCall call) {
+    private void byName(CommandSpec command, CommandCall call) {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-        copy(call.payload(), CommandCatalogue.get(command.name()).takes(), arguments);
+        copy(call.payload(), command.takes(), arguments);
         if (call.out().isBinary()) {
             Function<ExtensionReply, Object> plain =
                     reply -> SnakeCaseJson.MAPPER.convertValue(json(reply), Object.class);
@@ -127,7 +139,7 @@ public final class ExtensionDispatcher {
      * @param answer runs on the event loop
      */
     public <T> void execute(
-            LogCommand command,
+            CommandSpec command,
             CommandCall call,
             ObjectNode arguments,
             Content content,
@@ -139,19 +151,19 @@ public final class ExtensionDispatcher {
         InputStream body = content.body().get();
         RequestHeapReservation heap = service.newHeap();
         // A WebSocket has flow control, and runs one command at a time.
-        if (command.right() == ProjectPermission.WRITE && !call.isLive()) {
+        if (command.permission() == Permission.WRITE && !call.isLive()) {
             heap.admit(heapBytes(arguments) + (body instanceof ByteArrayInputStream whole ? whole.available() : 0));
         }
         ExtensionRequest request = new ExtensionRequest(arguments, content.headers(), body, caller, heap);
         CompletableFuture<T> handled = inTurn(command, call, () -> service.execute(command, request, encode));
         var _ = handled.whenComplete((_, _) -> heap.close());
         call.await(handled, result -> {
-            if (command.right() != ProjectPermission.READ) {
+            if (command.writes()) {
                 access.adoptWrites(ExtensionHost.SHARD);
             }
             answer.accept(result);
         });
-        if (command.isLong() || command.has(LogCommand.Trait.PUBLIC)) {
+        if (command.waits() || command.has(CommandFlag.NO_AUTH)) {
             call.onDisconnect(() -> caller.gone().set(true));
         }
     }
@@ -166,31 +178,31 @@ public final class ExtensionDispatcher {
     }
 
     /** Whether a project waits for the threads of this command and has none of them. From any thread. */
-    public boolean isStarving(LogCommand command) {
+    public boolean isStarving(CommandSpec command) {
         return service.isStarving(command);
     }
 
     /** A long command waits for the earlier ones of its connection, but the later ones do not wait for it. */
     private <T> CompletableFuture<T> inTurn(
-            LogCommand command, CommandCall call, Supplier<CompletableFuture<T>> handler) {
+            CommandSpec command, CommandCall call, Supplier<CompletableFuture<T>> handler) {
         if (!call.isLive()) {
             return handler.get();
         }
-        return command.isLong()
+        return command.waits()
                 ? order.after(call.clientId(), () -> CompletableFuture.completedFuture(true))
                         .thenCompose(_ -> handler.get())
                 : order.after(call.clientId(), handler);
     }
 
     /** Checks the right on the project, if the request names one. */
-    private ExtensionCaller caller(LogCommand command, CommandCall call, ObjectNode arguments) {
+    private ExtensionCaller caller(CommandSpec command, CommandCall call, ObjectNode arguments) {
         JsonNode project = arguments.path(PROJECT);
         if (arguments.hasNonNull(PROJECT) && !project.isTextual()) {
             throw JsonObjectReader.invalid("field 'project' must be a string");
         }
-        boolean isPublic = command.has(LogCommand.Trait.PUBLIC);
+        boolean isPublic = command.has(CommandFlag.NO_AUTH);
         // An export only reads, but its end is reported.
-        boolean reportsEnd = command.right() != ProjectPermission.READ || command.has(LogCommand.Trait.STREAMS);
+        boolean reportsEnd = command.writes() || command.has(CommandTrait.STREAMS);
         OperationRequester by = reportsEnd && !isPublic ? call.checkedRequester() : OperationRequester.NOBODY;
         ExtensionCaller caller = new ExtensionCaller(
                 call.identity(),
@@ -201,8 +213,8 @@ public final class ExtensionDispatcher {
                 service.audit(),
                 access,
                 new AtomicBoolean());
-        if (project.isTextual() && !isPublic && !command.has(LogCommand.Trait.ADMINISTERS)) {
-            caller.require(command.right(), project.textValue());
+        if (project.isTextual() && !isPublic && command.domain() != PermissionDomain.ADMIN) {
+            caller.require(command.permission(), project.textValue());
         }
         return caller;
     }

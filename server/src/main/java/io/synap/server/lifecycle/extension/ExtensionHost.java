@@ -5,24 +5,25 @@ import io.synap.engine.Shard;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.logs.LogAnalysis;
-import io.synap.logs.analysis.report.AnalysisCommands;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
+import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.share.ShareLinkCommands;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.monitoring.descriptor.RequestMetricDescriptors;
 import io.synap.monitoring.request.RequestCounters;
-import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.extension.ExtensionRegistry;
@@ -255,7 +256,8 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /** Executes a command on a thread of the pools. That thread also encodes the reply. */
-    <T> CompletableFuture<T> execute(LogCommand command, ExtensionRequest request, Function<ExtensionReply, T> encode) {
+    <T> CompletableFuture<T> execute(
+            CommandSpec command, ExtensionRequest request, Function<ExtensionReply, T> encode) {
         return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request)));
     }
 
@@ -263,7 +265,7 @@ public final class ExtensionHost implements AutoCloseable {
         return new RequestHeapReservation(counters, heapBytesMax);
     }
 
-    boolean isStarving(LogCommand command) {
+    boolean isStarving(CommandSpec command) {
         return pools.isStarving(command);
     }
 
@@ -275,20 +277,24 @@ public final class ExtensionHost implements AutoCloseable {
     /** Answers on a thread of the reads. */
     <T> CompletableFuture<T> read(Function<LogProjectStore, T> question) {
         return pools.run(
-                RequestMetricCommands.LIST, "*", () -> question.apply(analysis().store()));
+                RequestMetricDescriptors.LIST_METRICS,
+                "*",
+                () -> question.apply(analysis().store()));
     }
 
     /** How an analysis has ended; empty if it has not. */
     CompletableFuture<Optional<AnalysisStatusEvent>> endOf(AnalysisId id) {
         return pools.run(
-                AnalysisCommands.GET, id.project(), () -> analysis().analyses().endOf(id));
+                AnalysisDescriptors.GET_ANALYSIS,
+                id.project(),
+                () -> analysis().analyses().endOf(id));
     }
 
-    private ExtensionReply handle(LogCommand command, ExtensionRequest request) throws IOException {
+    private ExtensionReply handle(CommandSpec command, ExtensionRequest request) throws IOException {
         if (request.caller().isGone()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client has left while the request waited");
         }
-        if (command.equals(ShareLinkCommands.OPEN) && !isUsed() && !hasData()) {
+        if (command.equals(ShareLinkDescriptors.OPEN_SHARE) && !isUsed() && !hasData()) {
             // A client without a login must not start the runtime.
             throw ShareLinkCommands.unknownLink();
         }

@@ -4,7 +4,7 @@ import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.command.LogCommand;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.extension.ExtensionRegistry;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,7 +16,7 @@ import java.util.Objects;
 public final class ExtensionRuntime {
     private final ExtensionContext context;
     private final List<ExtensionService> services = new ArrayList<>();
-    private final Map<LogCommand, ExtensionHandler> handlers = new HashMap<>();
+    private final Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
 
     /** Starts nothing. */
     ExtensionRuntime(ExtensionContext context) {
@@ -34,7 +34,7 @@ public final class ExtensionRuntime {
         return context.get(type);
     }
 
-    ExtensionHandler handler(LogCommand command) {
+    ExtensionHandler handler(CommandSpec command) {
         return Objects.requireNonNull(handlers.get(command), command.name());
     }
 

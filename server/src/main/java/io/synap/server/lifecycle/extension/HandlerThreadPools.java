@@ -1,9 +1,12 @@
 package io.synap.server.lifecycle.extension;
 
 import io.synap.client.error.SynapClientException;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.command.StorageErrorMapper;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
@@ -83,23 +86,21 @@ final class HandlerThreadPools {
         uploads = new Pool("uploads", uploadsMax, uploadsMax, "too many uploads at once (logs.uploads_max)");
     }
 
-    private Pool poolOf(LogCommand command) {
-        if (command.body() == LogCommand.Body.STREAM) {
+    private Pool poolOf(CommandSpec command) {
+        if (!command.routes().isEmpty() && command.routes().getFirst().body() == Route.Body.STREAM) {
             return uploads;
         }
-        if (command.has(LogCommand.Trait.PUBLIC)) {
+        if (command.has(CommandFlag.NO_AUTH)) {
             return guests;
         }
-        if (command.isLong()) {
-            return command.has(LogCommand.Trait.SLOW) || command.has(LogCommand.Trait.AI) ? slow : streams;
+        if (command.waits()) {
+            return command.has(CommandTrait.SLOW) ? slow : streams;
         }
-        return command.right() == ProjectPermission.WRITE
-                ? lines
-                : command.right() == ProjectPermission.READ ? reads : changes;
+        return command.permission() == Permission.WRITE ? lines : command.writes() ? changes : reads;
     }
 
     /** Never waits. The result fails with a SynapException, unless the failure is a defect. */
-    <T> CompletableFuture<T> run(LogCommand command, String project, Callable<T> handler) {
+    <T> CompletableFuture<T> run(CommandSpec command, String project, Callable<T> handler) {
         Pool pool = poolOf(command);
 
         CompletableFuture<T> result = new CompletableFuture<>();
@@ -128,7 +129,7 @@ final class HandlerThreadPools {
         }
     }
 
-    boolean isStarving(LogCommand command) {
+    boolean isStarving(CommandSpec command) {
         return poolOf(command).waiting.isStarving();
     }
 

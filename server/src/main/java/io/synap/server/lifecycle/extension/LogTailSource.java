@@ -2,9 +2,11 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.descriptor.LokiDescriptors;
 import io.synap.logs.query.loki.LokiApi;
 import io.synap.logs.query.loki.LokiTail;
 import io.synap.logs.query.records.LogRecordQuery;
@@ -12,6 +14,7 @@ import io.synap.logs.query.tail.LiveTailService;
 import io.synap.logs.query.tail.TailCursor;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
@@ -34,14 +37,12 @@ import java.util.Set;
 
 /** Opens live tails of projects. The start is fixed here, so a tail misses nothing after its answer. Confined to one event loop. */
 public final class LogTailSource implements SubscriptionSource {
-    /** The arguments of a live tail beside the project, as {@link FieldSchema#of} reads them. */
-    private static final String TAIL_QUERY = LiveTailService.ARGUMENTS + FieldSchema.FILTERS;
 
     private static final String COMMAND = "logs.subscribe";
-    private static final FieldSchema ARGUMENTS = FieldSchema.of(TAIL_QUERY);
+    private static final FieldSchema ARGUMENTS = LogSearchDescriptors.TAIL_QUERY;
 
-    private static final String ALL_QUERY = "project?:string " + TAIL_QUERY;
-    private static final FieldSchema LOKI_ARGUMENTS = FieldSchema.of(LokiTail.ARGUMENTS);
+    private static final FieldSchema ALL_QUERY = FieldSchema.of(ExtensionFields.PROJECT.optional(), ARGUMENTS);
+    private static final FieldSchema LOKI_ARGUMENTS = LokiDescriptors.LOKI_TAIL_QUERY;
 
     private final ExtensionHost service;
     private final StreamHandlerRegistry rooms;
@@ -59,11 +60,11 @@ public final class LogTailSource implements SubscriptionSource {
     }
 
     public List<SubscriptionRoute> livePaths() {
-        String path = LogCommand.PROJECT + "/logs/stream";
+        String path = ExtensionCommands.PROJECT_PATH + "/logs/stream";
         String about = "The records of a project as they arrive.";
         return List.of(
-                SubscriptionRoute.events(COMMAND, path, TAIL_QUERY, about, this),
-                SubscriptionRoute.webSocket(COMMAND, path, TAIL_QUERY, about, this),
+                SubscriptionRoute.events(COMMAND, path, ARGUMENTS, about, this),
+                SubscriptionRoute.webSocket(COMMAND, path, ARGUMENTS, about, this),
                 SubscriptionRoute.events(
                         COMMAND,
                         "/api/v1/logs/stream",
@@ -84,7 +85,7 @@ public final class LogTailSource implements SubscriptionSource {
         service.ensureEnabled();
         call.name(0, name, "project");
         String project = new String(name.toArray(), StandardCharsets.UTF_8);
-        ExtensionCaller.require(call.identity(), ProjectPermission.READ, project);
+        ExtensionCaller.require(call.identity(), Permission.READ, project);
         ObjectNode filters = JsonNodeFactory.instance.objectNode();
         ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
         return open(project, filters, true, sink);
@@ -144,7 +145,7 @@ public final class LogTailSource implements SubscriptionSource {
                     service,
                     sink,
                     LogRecordQuery.projects(filters)
-                            .and(project -> ExtensionCaller.may(identity, ProjectPermission.READ, project)),
+                            .and(project -> ExtensionCaller.may(identity, Permission.READ, project)),
                     from,
                     (project, start, part) ->
                             LogTailSource.this.open(project, filters.deepCopy().put("from", start), false, part));
@@ -161,9 +162,9 @@ public final class LogTailSource implements SubscriptionSource {
 
         SubscriptionRoute path() {
             String about = "The lines of a LogQL query as they arrive, in the messages of Loki.";
-            String query = LokiTail.ARGUMENTS + (inPath ? "" : " project?:string");
+            FieldSchema query = inPath ? LOKI_ARGUMENTS : LOKI_ARGUMENTS.and(ExtensionFields.PROJECT.optional());
             return SubscriptionRoute.webSocket(
-                    COMMAND, (inPath ? LogCommand.PROJECT : "") + LokiTail.PATH, query, about, this);
+                    COMMAND, (inPath ? ExtensionCommands.PROJECT_PATH : "") + LokiTail.PATH, query, about, this);
         }
 
         @Override
@@ -175,7 +176,7 @@ public final class LogTailSource implements SubscriptionSource {
         public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
             service.ensureEnabled();
             String project = project(call);
-            ExtensionCaller.require(call.identity(), ProjectPermission.READ, project);
+            ExtensionCaller.require(call.identity(), Permission.READ, project);
             ObjectNode arguments = JsonNodeFactory.instance.objectNode();
             ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
             LokiTail request = new LokiTail(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());

@@ -2,12 +2,13 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.monitoring.descriptor.RequestMetricDescriptors;
 import io.synap.monitoring.window.EndpointMetricsRow;
 import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.monitoring.window.RequestMetricFeed;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -27,8 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens subscriptions to the windows of requests. Confined to one event loop. */
 public final class WindowSubscriptionSource implements SubscriptionSource {
     private static final String COMMAND = "monitor.subscribe";
-    private static final String QUERY = RequestMetricFeed.ARGUMENTS + FieldSchema.FILTERS;
-    private static final FieldSchema ARGUMENTS = FieldSchema.of(QUERY);
+    private static final FieldSchema ARGUMENTS = RequestMetricDescriptors.WINDOW_QUERY;
     private static final long PAUSE_MILLIS = 500;
 
     private final ExtensionHost service;
@@ -43,7 +43,7 @@ public final class WindowSubscriptionSource implements SubscriptionSource {
 
     public SubscriptionRoute livePath() {
         String about = "The windows of a minute, each time that they change.";
-        return SubscriptionRoute.events(COMMAND, RequestMetricCommands.METRICS + "/stream", QUERY, about, this);
+        return SubscriptionRoute.events(COMMAND, RequestMetricCommands.METRICS + "/stream", ARGUMENTS, about, this);
     }
 
     @Override
@@ -59,13 +59,13 @@ public final class WindowSubscriptionSource implements SubscriptionSource {
         String project = JsonObjectReader.of(arguments).textOrNull("project");
         ClientIdentity identity = call.identity();
         if (project != null) {
-            ExtensionCaller.require(identity, ProjectPermission.READ, project);
+            ExtensionCaller.require(identity, Permission.READ, project);
             var _ = tails.start(project, arguments.objectNode());
         }
         return new Subscription(
                 sink,
                 project,
-                new RequestMetricFeed(arguments, id -> ExtensionCaller.may(identity, ProjectPermission.READ, id)));
+                new RequestMetricFeed(arguments, id -> ExtensionCaller.may(identity, Permission.READ, id)));
     }
 
     /** {@code metric-update}: {@code {window}}. */

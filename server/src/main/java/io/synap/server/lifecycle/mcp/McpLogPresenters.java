@@ -2,7 +2,7 @@ package io.synap.server.lifecycle.mcp;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.tokenbudget.DetailTier;
@@ -205,7 +205,7 @@ final class McpLogPresenters {
     private static ObjectNode page(
             String name, TieredProjection view, JsonNode result, McpToolInput input, ObjectNode head) {
         JsonNode metadata = result.path("metadata");
-        List<String> cursors = metadata.path(ListQuerySchema.ROW_CURSORS)
+        List<String> cursors = metadata.path(ExtensionFields.ROW_CURSORS.name())
                 .valueStream()
                 .map(JsonNode::asText)
                 .toList();

@@ -5,6 +5,7 @@ import static io.synap.server.transport.mcp.McpTool.Hint.OPEN_WORLD;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
@@ -206,7 +207,7 @@ public final class McpLogTools {
     private static McpTool paged(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
         return tool.takes("cursor?:string", CURSOR)
                 .sending((payload, input) ->
-                        payload.put("limit", input.tier().rowsMax()).put(ListQuerySchema.ROW_CURSORS, true))
+                        payload.put("limit", input.tier().rowsMax()).put(ExtensionFields.ROW_CURSORS.name(), true))
                 .showing(show);
     }
 

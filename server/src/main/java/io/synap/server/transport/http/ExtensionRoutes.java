@@ -4,10 +4,10 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Route;
-import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import java.io.ByteArrayInputStream;
@@ -19,9 +19,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
-/** The routes that the commands of log analysis declare. Confined to one event loop. */
+/** The routes that the commands of extensions declare. Confined to one event loop. */
 final class ExtensionRoutes {
     private static final Set<String> CREDENTIALS =
             Set.of("authorization", "proxy-authorization", "cookie", "x-synap-member");
@@ -31,8 +30,10 @@ final class ExtensionRoutes {
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Answer(int status, Map<String, String> headers, byte[] body) {
-        void put(LogCommand command, HttpServerExchange exchange) {
-            exchange.status(status == 0 ? command.status() : status).out().raw(body);
+        void put(HttpServerExchange exchange) {
+            exchange.status(status == 0 ? exchange.route().status() : status)
+                    .out()
+                    .raw(body);
             headers.forEach(exchange::replyHeader);
         }
     }
@@ -56,50 +57,18 @@ final class ExtensionRoutes {
         this.calls = calls;
     }
 
-    List<HttpRoute> routes() {
+    public List<HttpRoute> routes() {
         List<HttpRoute> routes = new ArrayList<>();
-        for (LogCommand command : LogCommandCatalogue.DECLARED) {
-            command.routes().forEach(declared -> routes.add(route(command, declared)));
+        for (CommandSpec command : ExtensionRegistry.commands()) {
+            for (Route route : command.routes()) {
+                List<String> variables = route.variables();
+                routes.add(new HttpRoute(command, route, exchange -> execute(command, variables, exchange)));
+            }
         }
         return routes;
     }
 
-    private HttpRoute route(LogCommand command, LogCommand.Route declared) {
-        String path = declared.path();
-        HttpRoute route = switch (declared.method()) {
-            case "GET" -> HttpRoute.get(path);
-            case "DELETE" -> HttpRoute.delete(path);
-            case "POST" -> HttpRoute.post(path).taking(body(command));
-            case "PUT" -> HttpRoute.put(path).taking(body(command));
-            case "PATCH" -> HttpRoute.patch(path).taking(body(command));
-            default -> throw new IllegalArgumentException("no such method: " + declared);
-        };
-        route = route.command(command.name());
-        if (command.body() != LogCommand.Body.ARGUMENTS) {
-            route = route.query(route.query().withOthers());
-        }
-        if (!command.media().isEmpty()) {
-            route = route.answersAs(command.media().toArray(String[]::new));
-        }
-        if (command.has(LogCommand.Trait.PUBLIC)) {
-            route = route.forEverySite();
-        }
-        List<String> variables = Stream.of(path.split("/", -1))
-                .filter(segment -> segment.startsWith("{"))
-                .map(segment -> segment.substring(1, segment.length() - 1))
-                .toList();
-        return route.describedAsCommand().by(exchange -> execute(command, variables, exchange));
-    }
-
-    private static Route.Body body(LogCommand command) {
-        return switch (command.body()) {
-            case ARGUMENTS -> Route.Body.JSON;
-            case BYTES -> Route.Body.BYTES;
-            case STREAM -> Route.Body.STREAM;
-        };
-    }
-
-    private void execute(LogCommand command, List<String> variables, HttpServerExchange exchange) {
+    private void execute(CommandSpec command, List<String> variables, HttpServerExchange exchange) {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         exchange.query().forEach(arguments::put);
         arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
@@ -116,7 +85,7 @@ final class ExtensionRoutes {
                 arguments,
                 new ExtensionDispatcher.Content(headers(exchange), () -> body(exchange)),
                 reply -> encode(command, reply, exchange),
-                answer -> answer.put(command, exchange));
+                answer -> answer.put(exchange));
     }
 
     private static InputStream body(HttpServerExchange exchange) {
@@ -147,7 +116,7 @@ final class ExtensionRoutes {
     }
 
     /** On the thread of the handler. */
-    private Answer encode(LogCommand command, ExtensionReply reply, HttpServerExchange exchange) {
+    private Answer encode(CommandSpec command, ExtensionReply reply, HttpServerExchange exchange) {
         return switch (reply) {
             case ExtensionReply.Value value -> new Answer(value.status(), Map.of(), calls.text(value));
             case ExtensionReply.Bytes bytes -> {
@@ -161,7 +130,7 @@ final class ExtensionRoutes {
                     yield head;
                 }
                 byte[] rest = new ResponseBodyStream(
-                                exchange, () -> head.put(command, exchange), () -> calls.isStarving(command))
+                                exchange, () -> head.put(exchange), () -> calls.isStarving(command))
                         .fill(stream.writer());
                 yield new Answer(stream.status(), stream.headers(), rest);
             }

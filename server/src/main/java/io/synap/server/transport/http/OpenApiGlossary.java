@@ -23,31 +23,7 @@ import java.util.stream.Stream;
  */
 final class OpenApiGlossary {
     private static final List<String> FILES = List.of(
-            "fields",
-            "fields-collections",
-            "fields-messages",
-            "fields-logs",
-            "fields-requests",
-            "fields-log-assistant",
-            "fields-alerts",
-            "fields-log-anomalies",
-            "fields-log-sharing",
-            "fields-log-classes",
-            "fields-ai",
-            "fields-log-knowledge",
-            "fields-log-analyses",
-            "fields-log-context",
-            "fields-log-export",
-            "fields-loki",
-            "fields-replay",
-            "fields-benchmarks",
-            "fields-jobs",
-            "fields-trace",
-            "fields-api-metrics",
-            "fields-mcp",
-            "fields-search",
-            "fields-performance",
-            "fields-server");
+            "fields", "fields-collections", "fields-messages", "fields-mcp", "fields-performance", "fields-server");
     private static final String EVERYWHERE = "*";
     private static final String ANY = "any";
 

@@ -99,7 +99,8 @@ final class OpenApiSchemaBuilder {
 
     private ObjectNode namedType(FieldSchema type, boolean inRequest) {
         String name = type.typeName();
-        if (inRequest ? !named.has(name) : unbounded.add(name)) {
+        // A recursive type refers to itself by its name alone.
+        if (!type.isEmpty() && (inRequest ? !named.has(name) : unbounded.add(name))) {
             named.set(name, object(type, inRequest));
         }
         return reference(name);

@@ -2,8 +2,10 @@ package io.synap.server.lifecycle.extension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Permission;
 import io.synap.server.Eventually;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -14,12 +16,12 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class HandlerThreadPoolsTest {
-    private static final LogCommand READ = LogCommand.of("logs.read", ProjectPermission.READ, "");
+    private static final CommandSpec READ = ExtensionCommands.command(Permission.READ, "logs.read", "");
     private static final int THREADS = 4;
 
     @Test
     void stalledExportsLeaveThreadsForOtherProjects() throws Exception {
-        LogCommand export = READ.with(LogCommand.Trait.STREAMS);
+        CommandSpec export = READ.with(CommandTrait.STREAMS, CommandTrait.WAITS);
         HandlerThreadPools pools = new HandlerThreadPools(1, 0);
         Callable<String> stalled = () -> {
             new Semaphore(0).acquire();

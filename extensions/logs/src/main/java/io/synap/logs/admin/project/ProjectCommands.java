@@ -1,14 +1,22 @@
 package io.synap.logs.admin.project;
 
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.ProjectDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_BYTES;
+import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_MS;
+import static io.synap.logs.descriptor.ProjectDescriptors.TIME_ZONE;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.ProjectDescriptors;
 import io.synap.logs.ingest.source.LogSourceSupervisor;
 import io.synap.logs.ingest.upload.FileUploadCommands;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
@@ -16,6 +24,8 @@ import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.text.Normalizer;
@@ -38,12 +48,6 @@ public final class ProjectCommands {
     private static final long RETENTION_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
     private static final long RETENTION_BYTES_MAX = 1L << 50;
 
-    private static final String PROJECTS = "/api/v1/projects";
-    private static final String SETTINGS =
-            "name?:string description?:string time_zone?:string retention_ms?:integer retention_bytes?:integer";
-    private static final String SHOWN = "id:string name:string description:string time_zone:string retention_ms:integer"
-            + " retention_bytes:integer created_ms:integer updated_ms:integer deleted_ms?:integer";
-
     private static final ListQuerySchema<LogProjectDefinition> FIELDS = ListQuerySchema.of(
                     "id", LogProjectDefinition::id)
             .text("name", LogProjectDefinition::name)
@@ -55,47 +59,6 @@ public final class ProjectCommands {
             .time("updated_ms", LogProjectDefinition::updatedMillis)
             .time("deleted_ms", LogProjectDefinition::deletedMillis)
             .searching("id", "name", "description");
-
-    private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_project", ProjectPermission.CONFIGURE, "Creates a project of logs.")
-            .at("POST", PROJECTS)
-            .takes("id?:string " + SETTINGS)
-            .answers(SHOWN)
-            .status(201);
-    private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_projects", ProjectPermission.READ, "Lists the projects that the caller may read.")
-                    .at("GET", PROJECTS)
-                    .takes("deleted?:boolean row_cursors?:boolean"));
-    private static final LogCommand GET = LogCommand.of("logs.get_project", ProjectPermission.READ, "Shows a project.")
-            .at("GET", LogCommand.PROJECT)
-            .takes("project:string")
-            .answers(SHOWN);
-    private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_project",
-                    ProjectPermission.CONFIGURE,
-                    "Changes those settings of a project that are given.")
-            .at("PUT", LogCommand.PROJECT)
-            .takes("project:string " + SETTINGS)
-            .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_project",
-                    ProjectPermission.CONFIGURE,
-                    "Hides a project, or removes it with all its logs.")
-            .at("DELETE", LogCommand.PROJECT)
-            .takes("project:string hard?:boolean")
-            .answers("id:string deleted:boolean removed:boolean");
-    private static final LogCommand RESTORE = LogCommand.of(
-                    "logs.restore_project", ProjectPermission.CONFIGURE, "Restores a project that was deleted softly.")
-            .at("POST", LogCommand.PROJECT + "/restore")
-            .takes("project:string")
-            .answers(SHOWN);
-    private static final LogCommand STATS = LogCommand.of(
-                    "logs.stats", ProjectPermission.READ, "Shows the counts, the backlog and the sources of a project.")
-            .at("GET", LogCommand.PROJECT + "/streaming/stats")
-            .takes("project:string")
-            .answers(ProjectStatistics.SHOWN);
-
-    public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, RESTORE, STATS);
 
     private final LogProjectStore store;
     private final MetadataStore catalogue;
@@ -115,21 +78,25 @@ public final class ProjectCommands {
         removalListeners.add(listener);
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.ofEntries(
-                Map.entry(CREATE, this::create),
-                Map.entry(LIST, this::list),
-                Map.entry(GET, request -> ExtensionReply.of(json(catalogue.project(request.project())))),
-                Map.entry(UPDATE, this::update),
-                Map.entry(DELETE, request -> delete(request.project(), request.flag("hard"))),
-                Map.entry(RESTORE, this::restore),
-                Map.entry(STATS, request -> ExtensionReply.of(ProjectStatistics.of(store, request.project()))));
+                Map.entry(ProjectDescriptors.CREATE_PROJECT, this::create),
+                Map.entry(ProjectDescriptors.LIST_PROJECTS, this::list),
+                Map.entry(
+                        ProjectDescriptors.GET_PROJECT,
+                        request -> ExtensionReply.of(json(catalogue.project(request.project())))),
+                Map.entry(ProjectDescriptors.UPDATE_PROJECT, this::update),
+                Map.entry(ProjectDescriptors.DELETE_PROJECT, request -> delete(request.project(), request.flag(HARD))),
+                Map.entry(ProjectDescriptors.RESTORE_PROJECT, this::restore),
+                Map.entry(
+                        ProjectDescriptors.STATS,
+                        request -> ExtensionReply.of(ProjectStatistics.of(store, request.project()))));
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        String id = request.has("id") ? request.text("id") : idOf(request.text("name", ""));
+        String id = request.has(ID) ? request.text(ID) : idOf(request.text(NAME, ""));
         LogProjectDefinition project = changed(store.newProject(id), request);
-        request.caller().require(ProjectPermission.CONFIGURE, id);
+        request.caller().require(Permission.CONFIGURE, id);
         return catalogue.exclusively(() -> {
             Optional<LogProjectDefinition> other = catalogue.find(MetadataStore.PROJECTS, id, "");
             if (other.isPresent()) {
@@ -247,28 +214,28 @@ public final class ProjectCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        boolean deleted = request.flag("deleted");
+        boolean deleted = request.flag(DELETED);
         return FIELDS.answer(
                 request,
                 catalogue.list(MetadataStore.PROJECTS).stream()
                         .filter(project -> (project.deletedMillis() != 0) == deleted)
-                        .filter(project -> request.caller().may(ProjectPermission.READ, project.id())),
+                        .filter(project -> request.caller().may(Permission.READ, project.id())),
                 ProjectCommands::json);
     }
 
     /** With the settings that the request has. */
     private LogProjectDefinition changed(LogProjectDefinition project, ExtensionRequest request) {
-        String name = limited("name", request.text("name", project.name()), NAME_CHARS_MAX);
+        String name = limited("name", request.text(NAME, project.name()), NAME_CHARS_MAX);
         if (name.isBlank()) {
             throw ExtensionRequest.invalid("name must not be empty");
         }
         return new LogProjectDefinition(
                 project.id(),
                 name,
-                limited("description", request.text("description", project.description()), DESCRIPTION_CHARS_MAX),
-                zone(request.text("time_zone", project.timeZone())),
-                request.integer("retention_ms", project.retentionMillis(), 0, RETENTION_MILLIS_MAX),
-                request.integer("retention_bytes", project.retentionBytes(), 0, RETENTION_BYTES_MAX),
+                limited("description", request.text(DESCRIPTION, project.description()), DESCRIPTION_CHARS_MAX),
+                zone(request.text(TIME_ZONE, project.timeZone())),
+                request.integer(RETENTION_MS, project.retentionMillis(), 0, RETENTION_MILLIS_MAX),
+                request.integer(RETENTION_BYTES, project.retentionBytes(), 0, RETENTION_BYTES_MAX),
                 project.createdMillis(),
                 store.clock().millis(),
                 project.deletedMillis());

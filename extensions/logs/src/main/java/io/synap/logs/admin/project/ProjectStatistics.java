@@ -17,10 +17,6 @@ import java.util.Map;
 
 /** What a project has received, what waits for the worker, and what is stored. Stateless. */
 final class ProjectStatistics {
-    static final String SHOWN = "project:string lines:integer entries:integer bytes:integer problems:object"
-            + " patterns:integer evicted_patterns:integer remining:boolean backlog:object records:object"
-            + " source_count:integer sources:array";
-
     /** Those that were active last. */
     private static final int SOURCES_MAX = 1000;
 

@@ -1,17 +1,24 @@
 package io.synap.logs.analysis.anomaly;
 
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_FROM;
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_TO;
+import static io.synap.logs.descriptor.FindingDescriptors.HISTORY_MS;
+import static io.synap.logs.descriptor.FindingDescriptors.KINDS;
+import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
+import static io.synap.logs.descriptor.FindingDescriptors.SESSION;
+import static io.synap.logs.descriptor.FindingDescriptors.WINDOW_MS;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -19,14 +26,6 @@ import java.util.stream.Stream;
 
 /** The command that finds anomalies. Thread-safe. */
 public final class AnomalyCommands {
-    private static final LogCommand FIND = FullScanRunner.declare(LogCommand.of(
-                    "logs.find_anomalies", ProjectPermission.READ, "Finds what is unusual in the records of a project.")
-            .at("POST", LogCommand.PROJECT + "/anomalies")
-            .takes("sensitivity?:string kinds?:array window_ms?:integer history_ms?:integer session?:string")
-            .answers("findings:array total:integer kinds:object records:integer window_ms:integer"));
-
-    public static final List<LogCommand> COMMANDS = List.of(FIND);
-
     /** Enough for a baseline by the day of the week. */
     private static final long HISTORY_MILLIS = 28 * DetectionWindows.DAY_MILLIS;
 
@@ -38,28 +37,28 @@ public final class AnomalyCommands {
         this.calculations = calculations;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(FIND, calculations.handler(this::find));
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(FindingDescriptors.FIND_ANOMALIES, calculations.handler(this::find));
     }
 
     private ObjectNode find(ExtensionRequest request, Duration time) {
         FilteredRecordScan.Progress whole = FilteredRecordScan.Progress.within(time);
         FilteredRecordScan.Progress reading =
                 FilteredRecordScan.Progress.within(time.multipliedBy(3).dividedBy(4));
-        long to = request.time("to", Long.MAX_VALUE);
+        long to = request.time(FINDING_TO, Long.MAX_VALUE);
         AnomalyDetector.Options options = new AnomalyDetector.Options(
-                AnomalySensitivity.of(request.text("sensitivity", "medium")),
+                AnomalySensitivity.of(request.text(SENSITIVITY, "medium")),
                 kinds(request),
-                request.integer("window_ms", 0, 1000, DetectionWindows.DAY_MILLIS),
-                request.text("session", "trace_id").replaceFirst("^attributes\\.", ""),
+                request.integer(WINDOW_MS, 0, 1000, DetectionWindows.DAY_MILLIS),
+                request.text(SESSION, "trace_id").replaceFirst("^attributes\\.", ""),
                 ZoneId.of(store.catalogue().project(request.project()).timeZone()),
-                request.time("from", Long.MIN_VALUE),
+                request.time(FINDING_FROM, Long.MIN_VALUE),
                 // Nothing is missing in the future.
                 to > store.clock().millis() ? Long.MAX_VALUE : to,
                 FullScanRunner.limit(request));
-        long history = request.integer("history_ms", HISTORY_MILLIS, 0, 366 * DetectionWindows.DAY_MILLIS);
+        long history = request.integer(HISTORY_MS, HISTORY_MILLIS, 0, 366 * DetectionWindows.DAY_MILLIS);
         ObjectNode filters = request.arguments().deepCopy();
-        if (request.has("from")) {
+        if (request.has(FINDING_FROM)) {
             filters.put("from", Math.max(options.fromMillis(), Long.MIN_VALUE + history) - history);
         }
         boolean isBehind = FilteredRecordScan.isBehind(store, request.project());
@@ -72,7 +71,7 @@ public final class AnomalyCommands {
 
     private static Set<Kind> kinds(ExtensionRequest request) {
         Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-        for (String text : FullScanRunner.texts(request, "kinds", Kind.values().length)) {
+        for (String text : FullScanRunner.texts(request, KINDS, Kind.values().length)) {
             kinds.add(Stream.of(Kind.values())
                     .filter(each -> each.text().equals(text))
                     .findFirst()

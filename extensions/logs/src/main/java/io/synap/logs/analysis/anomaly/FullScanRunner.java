@@ -1,14 +1,16 @@
 package io.synap.logs.analysis.anomaly;
 
+import static io.synap.logs.descriptor.FindingDescriptors.LIMIT;
+import static io.synap.logs.descriptor.FindingDescriptors.TIMEOUT_MS;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -57,16 +59,9 @@ public final class FullScanRunner {
                 : work.get();
     }
 
-    /** Adds the arguments and the members that all of them have. */
-    public static LogCommand declare(LogCommand command) {
-        return FilteredRecordScan.declare(
-                command.takes("project:string " + command.takes() + " limit?:integer timeout_ms?:integer")
-                        .answers(command.answers() + " partial:boolean limits_reached:array"));
-    }
-
     public ExtensionHandler handler(Calculation calculation) {
         return request -> {
-            Duration time = Duration.ofMillis(request.integer("timeout_ms", 10_000, 1, 60_000));
+            Duration time = Duration.ofMillis(request.integer(TIMEOUT_MS, 10_000));
             request.checkRange();
             if (!places.tryAcquire()) {
                 throw busy();
@@ -117,19 +112,19 @@ public final class FullScanRunner {
     }
 
     public static int limit(ExtensionRequest request) {
-        return (int) request.integer("limit", 100, 1, 1000);
+        return (int) request.integer(LIMIT, 100);
     }
 
     /** An array of texts, or one text with commas between them. Empty if the request does not have it. */
-    public static List<String> texts(ExtensionRequest request, String name, int max) {
-        JsonNode value = request.arguments().path(name);
-        List<String> all = !request.has(name)
+    public static List<String> texts(ExtensionRequest request, Field field, int max) {
+        JsonNode value = request.arguments().path(field.name());
+        List<String> all = !request.has(field)
                 ? List.of()
                 : value.isArray()
                         ? value.valueStream().map(JsonNode::asText).toList()
-                        : List.of(request.text(name).split(",", -1));
+                        : List.of(request.text(field).split(",", -1));
         if (all.size() > max) {
-            throw ExtensionRequest.invalid(name + " has at most " + max + " items");
+            throw ExtensionRequest.invalid(field + " has at most " + max + " items");
         }
         return all;
     }

@@ -11,9 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Classifies stored patterns, with one cache for all projects. Thread-safe. */
 public final class CachingPatternClassifier {
-    /** The fields that {@link Classified#toJson} adds, as a command declares them. */
-    public static final String FIELDS = "category:string class_severity:string confidence:any evidence:array";
-
     private final LogProjectStore store;
     private @Nullable ClassificationCache cache;
 

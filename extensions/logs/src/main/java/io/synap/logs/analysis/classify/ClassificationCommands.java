@@ -1,14 +1,22 @@
 package io.synap.logs.analysis.classify;
 
+import static io.synap.logs.descriptor.ClassificationDescriptors.BUILT_IN;
+import static io.synap.logs.descriptor.ClassificationDescriptors.CLASSIFICATION_CATEGORY;
+import static io.synap.logs.descriptor.ClassificationDescriptors.CLASSIFICATION_SEVERITY;
+import static io.synap.logs.descriptor.ClassificationDescriptors.MESSAGE;
+import static io.synap.logs.descriptor.ClassificationDescriptors.RULES;
+import static io.synap.logs.descriptor.ClassificationDescriptors.TEXT;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.LEVEL;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.ClassificationDescriptors;
 import io.synap.logs.mining.pattern.PatternMiner;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.mining.pattern.SampledPattern;
@@ -17,6 +25,8 @@ import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -41,11 +51,6 @@ public final class ClassificationCommands {
 
     private static final int MESSAGE_CHARS_MAX = 64 * 1024;
 
-    private static final String CLASSES = LogCommand.PROJECT + "/classes";
-    private static final String CORRECTION = LogCommand.PROJECT + "/patterns/{id}/correction";
-    private static final String RULES = "rules:array text:string";
-    private static final String CLASS = "category:string severity:string confidence:any evidence:array";
-
     private static final ListQuerySchema<ClassificationCorrection> CORRECTIONS = ListQuerySchema.of(
                     "pattern_id", ClassificationCorrection::patternId)
             .text("template", ClassificationCorrection::template)
@@ -59,83 +64,30 @@ public final class ClassificationCommands {
             .searching("template")
             .orderedBy("corrected_ms", true);
 
-    private static final LogCommand GET_RULES = LogCommand.of(
-                    "logs.get_rules",
-                    ProjectPermission.READ,
-                    "Shows the rules that classify the patterns of a project.")
-            .at("GET", CLASSES + "/rules")
-            .takes("project:string built_in?:boolean")
-            .answers(RULES);
-    private static final LogCommand SET_RULES = LogCommand.of(
-                    "logs.set_rules", ProjectPermission.CONFIGURE, "Replaces the rules of a project.")
-            .at("PUT", CLASSES + "/rules")
-            .takes("project:string rules?:array text?:string")
-            .answers(RULES);
-    private static final LogCommand GET_FILE = LogCommand.of(
-                    "logs.get_rules_file", ProjectPermission.READ, "Shows the rules of a project as YAML.")
-            .at("GET", CLASSES + "/rules.yaml")
-            .takes("project:string built_in?:boolean")
-            .reading(LogCommand.Body.BYTES)
-            .answersAs("application/yaml");
-    private static final LogCommand SET_FILE = LogCommand.of(
-                    "logs.set_rules_file",
-                    ProjectPermission.CONFIGURE,
-                    "Replaces the rules of a project by a file with YAML or JSON.")
-            .at("PUT", CLASSES + "/rules.yaml")
-            .takes("project:string")
-            .answers(RULES)
-            .reading(LogCommand.Body.BYTES);
-    private static final LogCommand TRY = LogCommand.of(
-                    "logs.classify", ProjectPermission.READ, "Classifies a message, and stores nothing.")
-            .at("POST", CLASSES + "/test")
-            .takes("project:string message:string level?:string rules?:array text?:string")
-            .answers("template:string level:string " + CLASS);
-    private static final LogCommand CORRECT = LogCommand.of(
-                    "logs.correct_pattern",
-                    ProjectPermission.CONFIGURE,
-                    "Sets the category or the severity of a pattern. Similar patterns learn from it.")
-            .at("PUT", CORRECTION)
-            .takes("project:string id:string category?:string severity?:string")
-            .answers(CLASS);
-    private static final LogCommand UNDO = LogCommand.of(
-                    "logs.undo_correction", ProjectPermission.CONFIGURE, "Removes the correction of a pattern.")
-            .at("DELETE", CORRECTION)
-            .takes("project:string id:string")
-            .answers("deleted:boolean");
-    private static final LogCommand LIST = CORRECTIONS.declare(LogCommand.of(
-                    "logs.list_corrections",
-                    ProjectPermission.READ,
-                    "Lists the corrections of a project, the latest first.")
-            .at("GET", CLASSES + "/corrections")
-            .takes("project:string"));
-
-    public static final List<LogCommand> COMMANDS =
-            List.of(GET_RULES, SET_RULES, GET_FILE, SET_FILE, TRY, CORRECT, UNDO, LIST);
-
     private final LogProjectStore store;
 
     public ClassificationCommands(LogProjectStore store) {
         this.store = store;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                GET_RULES, request -> shown(storedRules(request)),
-                SET_RULES,
+                ClassificationDescriptors.GET_RULES, request -> shown(storedRules(request)),
+                ClassificationDescriptors.SET_RULES,
                         request -> setRules(
                                 request,
                                 sentRules(request)
                                         .orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))),
-                GET_FILE,
+                ClassificationDescriptors.GET_RULES_FILE,
                         request -> new ExtensionReply.Bytes(
                                 200,
                                 Map.of("Content-Type", "application/yaml"),
                                 StandardCharsets.UTF_8.encode(storedRules(request))),
-                SET_FILE, request -> setRules(request, file(request)),
-                TRY, this::classify,
-                CORRECT, this::correct,
-                UNDO, this::undo,
-                LIST,
+                ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, file(request)),
+                ClassificationDescriptors.CLASSIFY, this::classify,
+                ClassificationDescriptors.CORRECT_PATTERN, this::correct,
+                ClassificationDescriptors.UNDO_CORRECTION, this::undo,
+                ClassificationDescriptors.LIST_CORRECTIONS,
                         request ->
                                 CORRECTIONS.answer(request, room(request).read().corrections().stream(), each -> each));
     }
@@ -146,7 +98,7 @@ public final class ClassificationCommands {
 
     private String storedRules(ExtensionRequest request) {
         String own = room(request).read().rules();
-        return request.flag("built_in") ? ClassificationRuleSet.BUILT_IN_TEXT : own.isEmpty() ? "rules: []\n" : own;
+        return request.flag(BUILT_IN) ? ClassificationRuleSet.BUILT_IN_TEXT : own.isEmpty() ? "rules: []\n" : own;
     }
 
     private static ExtensionReply shown(String text) {
@@ -158,11 +110,11 @@ public final class ClassificationCommands {
 
     /** Of an array, rule 1 is in line 1, and so on. */
     private static Optional<String> sentRules(ExtensionRequest request) {
-        if (!request.has("rules")) {
-            return request.has("text") ? Optional.of(request.text("text")) : Optional.empty();
+        if (!request.has(RULES)) {
+            return request.has(TEXT) ? Optional.of(request.text(TEXT)) : Optional.empty();
         }
-        JsonNode rules = request.arguments().path("rules");
-        if (request.has("text") || !rules.isArray()) {
+        JsonNode rules = request.arguments().path(RULES.name());
+        if (request.has(TEXT) || !rules.isArray()) {
             throw ExtensionRequest.invalid("send either rules, as an array, or text");
         }
         return Optional.of(
@@ -197,7 +149,7 @@ public final class ClassificationCommands {
     }
 
     private ExtensionReply classify(ExtensionRequest request) {
-        String message = request.text("message");
+        String message = request.text(MESSAGE);
         List<RawLogLine> lines =
                 message.lines().limit(LINES_MAX).map(RawLogLine::of).toList();
         if (message.isBlank() || message.length() > MESSAGE_CHARS_MAX) {
@@ -207,7 +159,7 @@ public final class ClassificationCommands {
                 .parse(lines, ZoneOffset.UTC, store.clock().millis()).stream()
                         .findFirst()
                         .orElseGet(() -> ParsedLogEntry.unparsed(message));
-        String level = request.text("level", entry.level().text());
+        String level = request.text(LEVEL, entry.level().text());
         if (!PatternSummary.LEVELS.contains(level)) {
             throw ExtensionRequest.invalid("level must be one of " + String.join(", ", PatternSummary.LEVELS));
         }
@@ -222,8 +174,9 @@ public final class ClassificationCommands {
     }
 
     private ExtensionReply correct(ExtensionRequest request) {
-        ErrorCategory category = choice(request, "category", ErrorCategory.CHOICES, ErrorCategory::of);
-        ErrorSeverity severity = choice(request, "severity", ErrorSeverity.CHOICES, ErrorSeverity::ofError);
+        ErrorCategory category = choice(request, CLASSIFICATION_CATEGORY, ErrorCategory.CHOICES, ErrorCategory::of);
+        ErrorSeverity severity =
+                choice(request, CLASSIFICATION_SEVERITY, ErrorSeverity.CHOICES, ErrorSeverity::ofError);
         if (category == null && severity == null) {
             throw ExtensionRequest.invalid("category or severity is missing");
         }
@@ -264,21 +217,21 @@ public final class ClassificationCommands {
     }
 
     private static <T> @Nullable T choice(
-            ExtensionRequest request, String name, String choices, Function<String, Optional<T>> parser) {
-        return request.has(name)
-                ? parser.apply(request.text(name))
-                        .orElseThrow(() -> ExtensionRequest.invalid(name + " must be " + choices))
+            ExtensionRequest request, Field field, String choices, Function<String, Optional<T>> parser) {
+        return request.has(field)
+                ? parser.apply(request.text(field))
+                        .orElseThrow(() -> ExtensionRequest.invalid(field + " must be " + choices))
                 : null;
     }
 
     private SampledPattern pattern(ExtensionRequest request) {
         return new StoredPatternReader(store.rooms(request.project()))
-                .sampled(StoredPatternReader.checkId(request.text("id")));
+                .sampled(StoredPatternReader.checkId(request.text(ID)));
     }
 
     private ExtensionReply undo(ExtensionRequest request) {
         List<ClassificationCorrection> all = room(request).read().corrections();
-        Set<String> ids = new HashSet<>(Set.of(StoredPatternReader.checkId(request.text("id"))));
+        Set<String> ids = new HashSet<>(Set.of(StoredPatternReader.checkId(request.text(ID))));
         try {
             ids.addAll(correctedIds(all, pattern(request)));
         } catch (SynapException failed) {

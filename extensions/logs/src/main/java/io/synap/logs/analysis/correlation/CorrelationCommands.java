@@ -1,19 +1,32 @@
 package io.synap.logs.analysis.correlation;
 
+import static io.synap.logs.descriptor.FindingDescriptors.ACROSS;
+import static io.synap.logs.descriptor.FindingDescriptors.APPLY_SKEW;
+import static io.synap.logs.descriptor.FindingDescriptors.BUCKETS;
+import static io.synap.logs.descriptor.FindingDescriptors.BY;
+import static io.synap.logs.descriptor.FindingDescriptors.ID_ATTRIBUTE;
+import static io.synap.logs.descriptor.FindingDescriptors.LAG_MS;
+import static io.synap.logs.descriptor.FindingDescriptors.PROJECTS;
+import static io.synap.logs.descriptor.FindingDescriptors.REFERENCE;
+import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
+import static io.synap.logs.descriptor.FindingDescriptors.SKEW_MAX_MS;
+import static io.synap.logs.descriptor.FindingDescriptors.SUPPORT_MIN;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.analysis.correlation.CorrelationDetector.By;
+import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.query.records.FilteredRecordScan.Progress;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,32 +39,6 @@ import java.util.stream.Stream;
 public final class CorrelationCommands {
     private static final int PROJECTS_MAX = 8;
     private static final long HOUR_MILLIS = 3_600_000;
-    private static final String TAKES =
-            "projects?:array by?:string across?:boolean lag_ms?:integer support_min?:integer sensitivity?:string";
-    private static final String ANSWERS = "correlations:array total:integer records:integer compared:integer";
-
-    private static final LogCommand FIND = FullScanRunner.declare(LogCommand.of(
-                    "logs.find_correlations",
-                    ProjectPermission.READ,
-                    "Finds the patterns, sources or projects that follow each other.")
-            .at("POST", LogCommand.PROJECT + "/correlations")
-            .takes(TAKES)
-            .answers(ANSWERS));
-    private static final LogCommand FIND_ERRORS = FullScanRunner.declare(LogCommand.of(
-                    "logs.find_error_correlations", ProjectPermission.READ, "Finds what comes before and after errors.")
-            .at("GET", LogCommand.PROJECT + "/error-correlations")
-            .takes(TAKES)
-            .answers(ANSWERS));
-    private static final LogCommand MULTI_LOG = FullScanRunner.declare(LogCommand.of(
-                    "logs.multi_log",
-                    ProjectPermission.READ,
-                    "Puts several files or sources on one timeline, and compares their clocks.")
-            .at("POST", LogCommand.PROJECT + "/multi-log")
-            .takes("projects?:array reference?:string apply_skew?:boolean skew_max_ms?:integer id_attribute?:string"
-                    + " buckets?:integer")
-            .answers("start_ms:integer bucket_ms:integer skew_applied:boolean sources:array entries:array"));
-
-    public static final List<LogCommand> COMMANDS = List.of(FIND, FIND_ERRORS, MULTI_LOG);
 
     private final LogProjectStore store;
     private final FullScanRunner calculations;
@@ -61,18 +48,19 @@ public final class CorrelationCommands {
         this.calculations = calculations;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                FIND, calculations.handler((request, time) -> find(request, time, false)),
-                FIND_ERRORS, calculations.handler((request, time) -> find(request, time, true)),
-                MULTI_LOG, calculations.handler(this::multiLog));
+                FindingDescriptors.FIND_CORRELATIONS,
+                        calculations.handler((request, time) -> find(request, time, false)),
+                FindingDescriptors.FIND_ERROR_CORRELATIONS,
+                        calculations.handler((request, time) -> find(request, time, true)),
+                FindingDescriptors.MULTI_LOG, calculations.handler(this::multiLog));
     }
 
     /** The project of the request and its further ones. The right is checked first, so that it hides whether one exists. */
     private List<String> projects(ExtensionRequest request) {
-        List<String> further = FullScanRunner.texts(request, "projects", PROJECTS_MAX);
-        further.forEach(
-                each -> request.caller().require(ProjectPermission.READ, LogProjectStore.checkId("project", each)));
+        List<String> further = FullScanRunner.texts(request, PROJECTS, PROJECTS_MAX);
+        further.forEach(each -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", each)));
         return Stream.concat(Stream.of(request.project()), further.stream())
                 .distinct()
                 .map(each -> store.catalogue().project(each).id())
@@ -101,7 +89,7 @@ public final class CorrelationCommands {
     }
 
     private ObjectNode find(ExtensionRequest request, Duration time, boolean errors) {
-        By by = switch (request.text("by", "pattern")) {
+        By by = switch (request.text(BY, "pattern")) {
             case "pattern" -> By.PATTERN;
             case "source" -> By.SOURCE;
             case "project" -> By.PROJECT;
@@ -112,11 +100,11 @@ public final class CorrelationCommands {
                 new PatternLookup(Map.of(), Map.of()),
                 new CorrelationDetector.Options(
                         by,
-                        request.integer("lag_ms", usual.lagMillis(), 1, HOUR_MILLIS),
-                        (int) request.integer("support_min", usual.supportMin(), 2, 1_000_000),
-                        AnomalySensitivity.of(request.text("sensitivity", "medium")),
+                        request.integer(LAG_MS, usual.lagMillis()),
+                        (int) request.integer(SUPPORT_MIN, usual.supportMin()),
+                        AnomalySensitivity.of(request.text(SENSITIVITY, "medium")),
                         errors,
-                        request.flag("across"),
+                        request.flag(ACROSS),
                         FullScanRunner.limit(request)));
         boolean isBehind = isBehind(request);
         Progress whole = Progress.within(time);
@@ -127,13 +115,13 @@ public final class CorrelationCommands {
     }
 
     private ObjectNode multiLog(ExtensionRequest request, Duration time) {
-        String reference = request.text("reference", "");
-        long skewMax = request.integer("skew_max_ms", HOUR_MILLIS / 6, 1000, 48 * HOUR_MILLIS);
-        int buckets = (int) request.integer("buckets", 100, 2, 1000);
+        String reference = request.text(REFERENCE, "");
+        long skewMax = request.integer(SKEW_MAX_MS, HOUR_MILLIS / 6, 1000, 48 * HOUR_MILLIS);
+        int buckets = (int) request.integer(BUCKETS, 100);
         int limit = FullScanRunner.limit(request);
-        boolean appliesSkew = request.flag("apply_skew");
+        boolean appliesSkew = request.flag(APPLY_SKEW);
         Set<String> limits = new TreeSet<>();
-        ClockSkewEstimator clocks = new ClockSkewEstimator(request.text("id_attribute", ""), limits);
+        ClockSkewEstimator clocks = new ClockSkewEstimator(request.text(ID_ATTRIBUTE, ""), limits);
         boolean isBehind = isBehind(request);
         // The records are read twice, because the buckets depend on the skews.
         Duration reading = time.multipliedBy(2).dividedBy(5);

@@ -1,15 +1,22 @@
 package io.synap.logs.analysis.knowledge;
 
+import static io.synap.logs.descriptor.KnowledgeDescriptors.KNOWLEDGE_LIMIT;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_ID;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TAG;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TEXT;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
+import static io.synap.logs.descriptor.LogFields.DELETED;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.descriptor.KnowledgeDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import java.util.List;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -70,86 +77,6 @@ public final class KnowledgeCommands {
             .searching("title", "updated_by")
             .orderedBy("version", true);
 
-    private static final String ALL = LogCommand.PROJECT + "/knowledge";
-    private static final String ONE = ALL + "/{id}";
-    private static final String ID = "project:string id:string";
-    private static final String CONTENT = " pattern_ids?:array template?:string example?:string cause?:string"
-            + " solution?:string tags?:array links?:array visibility?:string";
-    private static final String SHOWN = "id:string title:string pattern_ids?:array template:string example:string"
-            + " cause:string solution:string tags:array links:array visibility:string helpful_votes:integer"
-            + " unhelpful_votes:integer updated_ms:integer project?:string public_id?:string version?:integer"
-            + " updated_by?:string created_ms?:integer deleted_ms?:integer own_vote?:boolean";
-
-    private static final LogCommand CREATE = command(
-                    "create", ProjectPermission.CONFIGURE, "Adds an entry to the knowledge base.")
-            .at("POST", ALL)
-            .takes("project:string id?:string title:string" + CONTENT)
-            .answers(SHOWN)
-            .status(201);
-    private static final LogCommand LIST =
-            FIELDS.declare(command("list", ProjectPermission.READ, "Lists the entries of a project.")
-                    .at("GET", ALL)
-                    .takes("project:string tag?:string deleted?:boolean"));
-    private static final LogCommand LIST_PUBLIC = PUBLIC_FIELDS.declare(
-            command("list_public", ProjectPermission.READ, "Lists the public entries of all projects.")
-                    .at("GET", "/api/v1/knowledge/public")
-                    .takes("tag?:string"));
-    private static final LogCommand GET = command(
-                    "get", ProjectPermission.READ, "Shows an entry of a project, or a public one.")
-            .at("GET", ONE)
-            .takes(ID + " version?:integer")
-            .answers(SHOWN);
-    private static final LogCommand UPDATE = command(
-                    "update", ProjectPermission.CONFIGURE, "Changes those fields of an entry that are given.")
-            .at("PUT", ONE)
-            .takes(ID + " expected_version?:integer title?:string" + CONTENT)
-            .answers(SHOWN);
-    private static final LogCommand DELETE = command(
-                    "delete", ProjectPermission.CONFIGURE, "Hides an entry, or removes it with its versions.")
-            .at("DELETE", ONE)
-            .takes(ID + " hard?:boolean expected_version?:integer")
-            .answers("id:string deleted:boolean removed:boolean");
-    private static final LogCommand VERSIONS =
-            VERSION_FIELDS.declare(command("versions", ProjectPermission.READ, "Lists the versions of an entry.")
-                    .at("GET", ONE + "/versions")
-                    .takes(ID));
-    private static final LogCommand RESTORE = command(
-                    "restore",
-                    ProjectPermission.CONFIGURE,
-                    "Restores a deleted entry, or the content of a former version.")
-            .at("POST", ONE + "/restore")
-            .takes(ID + " version?:integer expected_version?:integer")
-            .answers(SHOWN);
-    private static final LogCommand VOTE = command(
-                    "vote", ProjectPermission.WRITE, "Sets whether an entry has helped the caller.")
-            .at("PUT", ONE + "/feedback")
-            .takes(ID + " helpful:boolean")
-            .answers(SHOWN);
-    private static final LogCommand UNVOTE = command(
-                    "undo_vote", ProjectPermission.WRITE, "Removes the caller's vote on an entry.")
-            .at("DELETE", ONE + "/feedback")
-            .takes(ID)
-            .answers(SHOWN);
-    private static final LogCommand SUGGEST = command(
-                    "suggest", ProjectPermission.READ, "Finds the entries that fit a pattern or a text.")
-            .at("GET", ALL + "-suggestions")
-            .at("POST", ALL + "-suggestions")
-            .takes("project:string pattern_id?:string text?:string limit?:integer")
-            .answers("suggestions:array encoder:string entries:integer entries_without_vector:integer");
-    private static final LogCommand EXPORT = command(
-                    "export", ProjectPermission.READ, "Gives the entries in the form of an import.")
-            .at("GET", ALL + "-export")
-            .takes("project:string after?:string")
-            .answers("entries:array next?:string");
-    private static final LogCommand IMPORT = command(
-                    "import", ProjectPermission.CONFIGURE, "Adds or replaces entries by their ids.")
-            .at("POST", ALL + "-import")
-            .takes("project:string entries:array next?:string")
-            .answers("created:integer updated:integer unchanged:integer");
-
-    public static final List<LogCommand> COMMANDS = List.of(
-            CREATE, LIST, LIST_PUBLIC, GET, UPDATE, DELETE, VERSIONS, RESTORE, VOTE, UNVOTE, SUGGEST, EXPORT, IMPORT);
-
     private final LogProjectStore store;
     private final KnowledgeSuggester knowledge;
     private final KnowledgeStore knowledgeStore;
@@ -162,30 +89,26 @@ public final class KnowledgeCommands {
         editor = new KnowledgeEditor(store, knowledgeStore);
     }
 
-    private static LogCommand command(String verb, ProjectPermission right, String summary) {
-        return LogCommand.of("logs.knowledge." + verb, right, summary);
-    }
-
     private static Function<Row, String> of(Function<KnowledgeContent, String> field) {
         return row -> field.apply(row.entry().content());
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         KnowledgeImportExport transfer = new KnowledgeImportExport(store, knowledgeStore, editor);
         return Map.ofEntries(
-                Map.entry(CREATE, showing(editor::create)),
-                Map.entry(UPDATE, showing(editor::update)),
-                Map.entry(DELETE, changing(editor::delete)),
-                Map.entry(RESTORE, showing(editor::restore)),
-                Map.entry(VOTE, showing(editor::vote)),
-                Map.entry(UNVOTE, showing(editor::undoVote)),
-                Map.entry(IMPORT, changing(transfer::load)),
-                Map.entry(EXPORT, transfer::export),
-                Map.entry(LIST, this::list),
-                Map.entry(LIST_PUBLIC, this::listPublic),
-                Map.entry(GET, this::get),
-                Map.entry(VERSIONS, this::versions),
-                Map.entry(SUGGEST, this::suggest));
+                Map.entry(KnowledgeDescriptors.CREATE, showing(editor::create)),
+                Map.entry(KnowledgeDescriptors.UPDATE, showing(editor::update)),
+                Map.entry(KnowledgeDescriptors.DELETE, changing(editor::delete)),
+                Map.entry(KnowledgeDescriptors.RESTORE, showing(editor::restore)),
+                Map.entry(KnowledgeDescriptors.VOTE, showing(editor::vote)),
+                Map.entry(KnowledgeDescriptors.UNDO_VOTE, showing(editor::undoVote)),
+                Map.entry(KnowledgeDescriptors.IMPORT, changing(transfer::load)),
+                Map.entry(KnowledgeDescriptors.EXPORT, transfer::export),
+                Map.entry(KnowledgeDescriptors.LIST, this::list),
+                Map.entry(KnowledgeDescriptors.LIST_PUBLIC, this::listPublic),
+                Map.entry(KnowledgeDescriptors.GET, this::get),
+                Map.entry(KnowledgeDescriptors.VERSIONS, this::versions),
+                Map.entry(KnowledgeDescriptors.SUGGEST, this::suggest));
     }
 
     private ExtensionHandler changing(Function<ExtensionRequest, JsonNode> change) {
@@ -195,7 +118,7 @@ public final class KnowledgeCommands {
     /** The answer has the entry, or the template of a pattern, which a key that only ships or configures must not see. */
     private ExtensionHandler showing(Function<ExtensionRequest, JsonNode> change) {
         return changing(request -> {
-            request.caller().require(ProjectPermission.READ, request.project());
+            request.caller().require(Permission.READ, request.project());
             return change.apply(request);
         });
     }
@@ -205,7 +128,7 @@ public final class KnowledgeCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        boolean deleted = request.flag("deleted");
+        boolean deleted = request.flag(DELETED);
         Reading reading = new Reading();
         Stream<Row> rows = knowledgeStore.of(project(request)).stream()
                 .filter(entrySummary -> entrySummary.isDeleted == deleted)
@@ -225,7 +148,7 @@ public final class KnowledgeCommands {
 
     private static ExtensionReply answer(
             ListQuerySchema<Row> fields, ExtensionRequest request, Stream<Row> rows, String reader) {
-        String tag = request.text("tag", "");
+        String tag = request.text(TAG, "");
         AtomicLong bytes = new AtomicLong();
         return fields.answer(
                 request,
@@ -241,7 +164,7 @@ public final class KnowledgeCommands {
 
     private ExtensionReply get(ExtensionRequest request) {
         String project = project(request);
-        KnowledgeEntry entry = request.has("version") ? editor.version(request) : editor.visible(request);
+        KnowledgeEntry entry = request.has(VERSION) ? editor.version(request) : editor.visible(request);
         return ExtensionReply.of(entry.shownTo(project, request.caller().user()));
     }
 
@@ -257,7 +180,7 @@ public final class KnowledgeCommands {
 
     private ExtensionReply suggest(ExtensionRequest request) {
         return ExtensionReply.of(
-                knowledge.find(request.project(), request.text("pattern_id", ""), request.text("text", ""), (int)
-                        request.integer("limit", 5, 1, KnowledgeSuggester.LIMIT_MAX)));
+                knowledge.find(request.project(), request.text(PATTERN_ID, ""), request.text(TEXT, ""), (int)
+                        request.integer(KNOWLEDGE_LIMIT, 5, 1, KnowledgeSuggester.LIMIT_MAX)));
     }
 }

@@ -1,13 +1,21 @@
 package io.synap.logs.analysis.knowledge;
 
+import static io.synap.logs.descriptor.KnowledgeDescriptors.EXPECTED_VERSION;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.HELPFUL;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.ID;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_IDS;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TEMPLATE;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
+import static io.synap.logs.descriptor.LogFields.HARD;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
@@ -37,17 +45,17 @@ final class KnowledgeEditor {
     private static SynapException notFound(ExtensionRequest request) {
         return new SynapException(
                 ErrorCode.KNOWLEDGE_NOT_FOUND,
-                "the project has no entry with the id '" + TextTruncation.cut(request.text("id"), 64) + "'");
+                "the project has no entry with the id '" + TextTruncation.cut(request.text(ID), 64) + "'");
     }
 
     /** An entry of the project, also a deleted one. */
     KnowledgeEntrySummary own(ExtensionRequest request) {
-        return knowledgeStore.find(request.project(), request.text("id")).orElseThrow(() -> notFound(request));
+        return knowledgeStore.find(request.project(), request.text(ID)).orElseThrow(() -> notFound(request));
     }
 
     /** An entry of the project or a public one, which is not deleted. */
     KnowledgeEntry visible(ExtensionRequest request) {
-        String id = request.text("id");
+        String id = request.text(ID);
         return (id.startsWith(KnowledgeEntry.PUBLIC_PREFIX)
                         ? knowledgeStore.findPublic(id)
                         : knowledgeStore.find(request.project(), id))
@@ -58,7 +66,7 @@ final class KnowledgeEditor {
 
     /** Only the project of an entry can read its versions. */
     KnowledgeEntry version(ExtensionRequest request) {
-        long version = request.integer("version", 0, 1, Long.MAX_VALUE);
+        long version = request.integer(VERSION, 0, 1, Long.MAX_VALUE);
         return knowledgeStore
                 .versions(own(request))
                 .filter(entry -> entry.version() == version)
@@ -74,7 +82,7 @@ final class KnowledgeEditor {
                 .read(own(request))
                 .filter(found -> alsoDeleted || found.deletedMs() == 0)
                 .orElseThrow(() -> notFound(request));
-        if (request.integer("expected_version", entry.version(), 1, Long.MAX_VALUE) != entry.version()) {
+        if (request.integer(EXPECTED_VERSION, entry.version(), 1, Long.MAX_VALUE) != entry.version()) {
             throw new SynapException(
                     ErrorCode.VERSION_MISMATCH,
                     "the entry has version " + entry.version() + "; read it again before you change it");
@@ -83,7 +91,7 @@ final class KnowledgeEditor {
     }
 
     JsonNode create(ExtensionRequest request) {
-        String id = checkId(request.text("id", "k" + KnowledgeEntry.randomId()));
+        String id = checkId(request.text(ID, "k" + KnowledgeEntry.randomId()));
         knowledgeStore.find(request.project(), id).ifPresent(other -> {
             throw new SynapException(
                     ErrorCode.KNOWLEDGE_EXISTS,
@@ -104,9 +112,9 @@ final class KnowledgeEditor {
     private JsonNode edit(ExtensionRequest request, KnowledgeEntry before) {
         KnowledgeContent content = before.content().with(request.arguments());
         if (!content.patternIds().isEmpty()
-                && request.has("pattern_ids")
+                && request.has(PATTERN_IDS)
                 && (content.template() + content.example()).isBlank()
-                && !request.has("template")) {
+                && !request.has(TEMPLATE)) {
             String template = new StoredPatternReader(store.rooms(before.project()))
                     .sampled(content.patternIds().getFirst())
                     .summary()
@@ -122,7 +130,7 @@ final class KnowledgeEditor {
     JsonNode restore(ExtensionRequest request) {
         KnowledgeEntry before = expected(request, true);
         ObjectNode former =
-                (request.has("version") ? version(request) : before).content().json();
+                (request.has(VERSION) ? version(request) : before).content().json();
         return save(request, before, before.content().with(former.without("visibility")));
     }
 
@@ -140,7 +148,7 @@ final class KnowledgeEditor {
         KnowledgeEntry after =
                 before.with(content, request.caller().user(), store.clock().millis());
         if (content.published() && !after.equals(before)) {
-            request.caller().require(ProjectPermission.ADMIN, before.project());
+            request.caller().require(Permission.ADMIN, before.project());
         }
         return after;
     }
@@ -156,7 +164,7 @@ final class KnowledgeEditor {
     }
 
     JsonNode delete(ExtensionRequest request) {
-        boolean hard = request.flag("hard");
+        boolean hard = request.flag(HARD);
         KnowledgeEntry before = expected(request, hard);
         KnowledgeEntry after = before.deletedAt(Math.max(1, store.clock().millis()));
         if (hard) {
@@ -173,10 +181,10 @@ final class KnowledgeEditor {
     }
 
     JsonNode vote(ExtensionRequest request) {
-        if (!request.has("helpful")) {
+        if (!request.has(HELPFUL)) {
             throw ExtensionRequest.invalid("helpful is missing");
         }
-        return vote(request, Optional.of(request.flag("helpful")));
+        return vote(request, Optional.of(request.flag(HELPFUL)));
     }
 
     JsonNode undoVote(ExtensionRequest request) {

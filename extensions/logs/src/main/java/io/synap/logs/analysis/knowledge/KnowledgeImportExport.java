@@ -1,5 +1,8 @@
 package io.synap.logs.analysis.knowledge;
 
+import static io.synap.logs.descriptor.KnowledgeDescriptors.AFTER;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.ENTRIES;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -35,7 +38,7 @@ final class KnowledgeImportExport {
     }
 
     ExtensionReply export(ExtensionRequest request) {
-        String after = request.text("after", "");
+        String after = request.text(AFTER, "");
         List<KnowledgeEntrySummary> cards =
                 knowledgeStore.of(store.catalogue().project(request.project()).id()).stream()
                         .filter(entrySummary -> !entrySummary.isDeleted && entrySummary.id.compareTo(after) > 0)
@@ -56,7 +59,7 @@ final class KnowledgeImportExport {
 
     /** It checks all entries before it stores any. */
     JsonNode load(ExtensionRequest request) {
-        JsonNode entries = request.arguments().path("entries");
+        JsonNode entries = request.arguments().path(ENTRIES.name());
         if (!entries.isArray() || entries.size() > ENTRIES_MAX) {
             throw ExtensionRequest.invalid("entries must be an array of at most " + ENTRIES_MAX + " objects");
         }

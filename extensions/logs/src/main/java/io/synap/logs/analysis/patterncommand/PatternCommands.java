@@ -1,5 +1,11 @@
 package io.synap.logs.analysis.patterncommand;
 
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.PatternDescriptors.IDS;
+import static io.synap.logs.descriptor.PatternDescriptors.IGNORED;
+import static io.synap.logs.descriptor.PatternDescriptors.VARIABLE;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
@@ -8,12 +14,11 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.analysis.classify.CachingPatternClassifier;
 import io.synap.logs.analysis.classify.CachingPatternClassifier.Classified;
 import io.synap.logs.analysis.classify.ErrorCategory;
 import io.synap.logs.analysis.classify.ErrorSeverity;
+import io.synap.logs.descriptor.PatternDescriptors;
 import io.synap.logs.mining.pattern.PatternEdit;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.mining.pattern.StoredPatternReader;
@@ -21,6 +26,7 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectCheckpoint;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.WorkerControlEvent;
+import io.synap.protocol.command.CommandSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -36,15 +42,6 @@ public final class PatternCommands {
 
     private static final int NAME_CHARS_MAX = 200;
     private static final int VARIABLE_MAX = 60;
-
-    private static final String PATTERNS = LogCommand.PROJECT + "/patterns";
-    private static final String PATTERN = PATTERNS + "/{id}";
-    private static final String ONE = "project:string id:string";
-    private static final String SHOWN = "id:string template:string name:any count:integer first_seen_ms:any"
-            + " last_seen_ms:any severity:string levels:object ignored:boolean merged:boolean split_variable:any"
-            + " split_from:any timeline:array examples:array variables:array parts:array former_ids:array "
-            + CachingPatternClassifier.FIELDS;
-    private static final String EDITED = "applied:boolean " + SHOWN.replace(":", "?:");
 
     private static final ListQuerySchema<Classified> FIELDS = ListQuerySchema.<Classified>of(
                     "id", each -> each.summary().id())
@@ -74,55 +71,6 @@ public final class PatternCommands {
             .searching("template", "name")
             .orderedBy("count", true);
 
-    private static final LogCommand LIST = FIELDS.declare(LogCommand.of(
-                    "logs.list_patterns",
-                    ProjectPermission.READ,
-                    "Lists the patterns of a project, the most frequent first.")
-            .at("GET", PATTERNS)
-            .takes("project:string row_cursors?:boolean"));
-    private static final LogCommand GET = LogCommand.of(
-                    "logs.get_pattern",
-                    ProjectPermission.READ,
-                    "Shows a pattern with its timeline, examples and variables.")
-            .at("GET", PATTERN)
-            .takes(ONE)
-            .answers(SHOWN);
-    private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_pattern", ProjectPermission.CONFIGURE, "Names a pattern, or hides it from lists.")
-            .at("PATCH", PATTERN)
-            .takes(ONE + " name?:string ignored?:boolean")
-            .answers(EDITED);
-    private static final LogCommand MERGE = LogCommand.of(
-                    "logs.merge_patterns",
-                    ProjectPermission.CONFIGURE,
-                    "Makes one pattern of several, with the id of the first.")
-            .at("POST", PATTERNS + "/merge")
-            .takes("project:string ids:array")
-            .answers(EDITED);
-    private static final LogCommand SPLIT = LogCommand.of(
-                    "logs.split_pattern",
-                    ProjectPermission.CONFIGURE,
-                    "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
-            .at("POST", PATTERN + "/split")
-            .takes(ONE + " variable?:integer")
-            .answers(EDITED);
-    private static final LogCommand UNDO_SPLIT = LogCommand.of(
-                    "logs.undo_split",
-                    ProjectPermission.CONFIGURE,
-                    "Joins the patterns that a split at a variable has made.")
-            .at("DELETE", PATTERN + "/split")
-            .takes(ONE)
-            .answers(EDITED);
-    private static final LogCommand REMINE = LogCommand.of(
-                    "logs.remine",
-                    ProjectPermission.CONFIGURE,
-                    "Finds and counts the patterns again, from the retained records.")
-            .at("POST", PATTERNS + "/remine")
-            .takes("project:string")
-            .answers("applied:boolean");
-
-    public static final List<LogCommand> COMMANDS = List.of(LIST, GET, UPDATE, MERGE, SPLIT, UNDO_SPLIT, REMINE);
-
     private final LogProjectStore store;
     private final CachingPatternClassifier classes;
 
@@ -131,15 +79,15 @@ public final class PatternCommands {
         this.classes = new CachingPatternClassifier(store);
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                LIST, this::list,
-                GET, request -> ExtensionReply.of(details(rooms(request), id(request))),
-                UPDATE, this::update,
-                MERGE, this::merge,
-                SPLIT, this::split,
-                UNDO_SPLIT, request -> edit(request, PatternEdit.undoSplit(id(request))),
-                REMINE, this::remine);
+                PatternDescriptors.LIST_PATTERNS, this::list,
+                PatternDescriptors.GET_PATTERN, request -> ExtensionReply.of(details(rooms(request), id(request))),
+                PatternDescriptors.UPDATE_PATTERN, this::update,
+                PatternDescriptors.MERGE_PATTERNS, this::merge,
+                PatternDescriptors.SPLIT_PATTERN, this::split,
+                PatternDescriptors.UNDO_SPLIT, request -> edit(request, PatternEdit.undoSplit(id(request))),
+                PatternDescriptors.REMINE, this::remine);
     }
 
     private ProjectRooms rooms(ExtensionRequest request) {
@@ -147,7 +95,7 @@ public final class PatternCommands {
     }
 
     private static String id(ExtensionRequest request) {
-        return StoredPatternReader.checkId(request.text("id"));
+        return StoredPatternReader.checkId(request.text(ID));
     }
 
     private ObjectNode details(ProjectRooms rooms, String id) {
@@ -203,8 +151,9 @@ public final class PatternCommands {
 
     private ExtensionReply update(ExtensionRequest request) {
         // A name that is null is removed, as in a JSON merge patch.
-        String name = request.arguments().has("name") ? request.text("name", "").strip() : null;
-        if (name == null && !request.has("ignored")) {
+        String name =
+                request.arguments().has(NAME.name()) ? request.text(NAME, "").strip() : null;
+        if (name == null && !request.has(IGNORED)) {
             throw ExtensionRequest.invalid("name or ignored is missing");
         }
         if (name != null && (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl))) {
@@ -212,12 +161,11 @@ public final class PatternCommands {
                     "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
         return edit(
-                request,
-                PatternEdit.update(id(request), name, request.has("ignored") ? request.flag("ignored") : null));
+                request, PatternEdit.update(id(request), name, request.has(IGNORED) ? request.flag(IGNORED) : null));
     }
 
     private ExtensionReply merge(ExtensionRequest request) {
-        JsonNode ids = request.arguments().path("ids");
+        JsonNode ids = request.arguments().path(IDS.name());
         if (!ids.isArray()
                 || ids.size() < 2
                 || ids.size() > PatternEdit.PARTS_MAX
@@ -233,7 +181,7 @@ public final class PatternCommands {
     }
 
     private ExtensionReply split(ExtensionRequest request) {
-        int variable = (int) request.integer("variable", 0, 1, VARIABLE_MAX);
+        int variable = (int) request.integer(VARIABLE, 0, 1, VARIABLE_MAX);
         return edit(
                 request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
     }

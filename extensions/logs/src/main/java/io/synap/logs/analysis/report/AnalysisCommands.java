@@ -1,5 +1,17 @@
 package io.synap.logs.analysis.report;
 
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionFields.ORDER_BY;
+import static io.synap.logs.descriptor.AnalysisDescriptors.CANCEL_ONLY;
+import static io.synap.logs.descriptor.AnalysisDescriptors.COUNT;
+import static io.synap.logs.descriptor.AnalysisDescriptors.EARLIER;
+import static io.synap.logs.descriptor.AnalysisDescriptors.REFRESH;
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.RoomInfo;
@@ -7,19 +19,18 @@ import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.anomaly.FullScanRunner;
+import io.synap.logs.descriptor.AnalysisDescriptors;
 import io.synap.logs.mining.pattern.StoredPatternReader;
-import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.AnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -37,58 +48,6 @@ public final class AnalysisCommands {
     /** Each holds one of the threads that also accept lines. */
     private static final int WAITING_MAX = 4;
 
-    private static final String ANALYSES = LogCommand.PROJECT + "/analyses";
-    private static final String ANALYSIS = ANALYSES + "/{id}";
-    private static final String ONE = "project:string id:string";
-    private static final String SHOWN = "id:string project:string name:string kind:string file:any room:any"
-            + " filters:object status:string progress:integer error:any created_ms:integer started_ms:any"
-            + " ended_ms:any records:any errors:any anomalies:any score:any result?:object";
-
-    private static final LogCommand START = FilteredRecordScan.declare(LogCommand.of(
-                    "logs.start_analysis",
-                    ProjectPermission.WRITE,
-                    "Starts an analysis of a file, a room or all records.")
-            .at("POST", ANALYSES)
-            .takes("project:string file?:string room?:string name?:string refresh?:boolean wait?:boolean")
-            .answers(SHOWN + " cached:boolean")
-            .status(202));
-    private static final LogCommand LIST = AnalysisMetadata.FIELDS.declare(LogCommand.of(
-                    "logs.list_analyses", ProjectPermission.READ, "Lists the analyses of a project, the newest first.")
-            .at("GET", ANALYSES)
-            .takes("project:string deleted?:boolean count?:boolean"));
-    public static final LogCommand GET = LogCommand.of(
-                    "logs.get_analysis",
-                    ProjectPermission.READ,
-                    "Shows an analysis, with its result if it is completed.")
-            .at("GET", ANALYSIS)
-            .takes(ONE)
-            .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_analysis",
-                    ProjectPermission.CONFIGURE,
-                    "Cancels an analysis, or deletes one that has ended.")
-            .at("DELETE", ANALYSIS)
-            .takes(ONE + " hard?:boolean cancel_only?:boolean")
-            .answers("id:string status:string deleted:boolean removed:boolean");
-    private static final LogCommand COMPARE = LogCommand.of(
-                    "logs.compare_analyses",
-                    ProjectPermission.READ,
-                    "Shows what has changed since an earlier analysis.")
-            .at("GET", ANALYSIS + "/comparison")
-            .takes(ONE + " earlier?:string")
-            .answers("id:string earlier:string records:object appeared:array vanished:array changed:array"
-                    + " classes:object durations:array partial:boolean");
-    private static final LogCommand METRICS = LogCommand.of(
-                    "logs.analysis_metrics",
-                    ProjectPermission.READ,
-                    "Shows the counts, the times and the quality of an analysis.")
-            .at("GET", "/api/v1/analyses/{id}/metrics")
-            .at("GET", "/api/v1/analyses/{id}/performance-metrics")
-            .takes("id:string")
-            .answers("id:string project:string status:string summary:any quality:any performance:object");
-
-    public static final List<LogCommand> COMMANDS = List.of(START, LIST, GET, DELETE, COMPARE, METRICS);
-
     private final LogProjectStore store;
     private final CompletionNotifier reports;
     private final FullScanRunner calculations;
@@ -101,14 +60,14 @@ public final class AnalysisCommands {
         this.store = store;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                START, this::accept,
-                LIST, this::list,
-                GET, request -> ExtensionReply.of(shown(find(id(request)))),
-                DELETE, this::delete,
-                COMPARE, this::compare,
-                METRICS, this::metrics);
+                AnalysisDescriptors.START_ANALYSIS, this::accept,
+                AnalysisDescriptors.LIST_ANALYSES, this::list,
+                AnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(shown(find(id(request)))),
+                AnalysisDescriptors.DELETE_ANALYSIS, this::delete,
+                AnalysisDescriptors.COMPARE_ANALYSES, this::compare,
+                AnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
     }
 
     /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
@@ -148,7 +107,7 @@ public final class AnalysisCommands {
     }
 
     private static AnalysisId id(ExtensionRequest request) {
-        return AnalysisId.parse(request.text("id"), request.project());
+        return AnalysisId.parse(request.text(ID), request.project());
     }
 
     private AnalysisMetadata find(AnalysisId id) {
@@ -170,14 +129,14 @@ public final class AnalysisCommands {
 
     private ExtensionReply accept(ExtensionRequest request) {
         // The answer can be a result.
-        request.caller().require(ProjectPermission.READ, request.project());
+        request.caller().require(Permission.READ, request.project());
         ProjectRooms rooms = store.rooms(request.project());
-        String name = request.text("name", "").strip();
+        String name = request.text(NAME, "").strip();
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid(
                     "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
-        boolean waits = request.flag("wait");
+        boolean waits = request.flag(AnalysisDescriptors.WAIT);
         AnalysisScope scope = AnalysisScope.of(request, store);
         RoomInfo backlog = rooms.backlog();
         // A project without lines has no checkpoint that reaches the end of its input.
@@ -185,7 +144,7 @@ public final class AnalysisCommands {
         String fingerprint = scope.fingerprint(store, rooms, inputEnd);
         AnalysisStore analysisStore = new AnalysisStore(store, rooms.project());
         Optional<AnalysisMetadata> same =
-                request.flag("refresh") ? Optional.empty() : analysisStore.withFingerprint(fingerprint);
+                request.flag(REFRESH) ? Optional.empty() : analysisStore.withFingerprint(fingerprint);
         if (same.isPresent()) {
             AnalysisStatusEvent.end(AnalysisId.parse(same.get().id()), same)
                     .report(reports, request.caller().recipient());
@@ -215,9 +174,9 @@ public final class AnalysisCommands {
     private ExtensionReply list(ExtensionRequest request) {
         AnalysisStore analysisStore = ledger(request.project());
         AnalysisStore.Use use = analysisStore.use();
-        boolean isFirstPage = Stream.of("cursor", "order_by", "order").noneMatch(request::has);
+        boolean isFirstPage = !request.has(CURSOR) && !request.has(ORDER_BY) && !request.has(ORDER);
         JsonNode page = null;
-        if (isFirstPage && !request.flag("count") && use.count() > LATEST_MAX) {
+        if (isFirstPage && !request.flag(COUNT) && use.count() > LATEST_MAX) {
             page = latestPage(request, analysisStore);
         }
         page = page == null ? page(request, analysisStore.from(0)) : page;
@@ -247,14 +206,14 @@ public final class AnalysisCommands {
     }
 
     private JsonNode page(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
-        boolean deleted = request.flag("deleted");
+        boolean deleted = request.flag(DELETED);
         Stream<AnalysisMetadata> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
         return ((ExtensionReply.Value) AnalysisMetadata.FIELDS.answer(request, rows, this::row)).json();
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
-        boolean hard = request.flag("hard");
-        boolean cancelsOnly = request.flag("cancel_only");
+        boolean hard = request.flag(HARD);
+        boolean cancelsOnly = request.flag(CANCEL_ONLY);
         if (hard && cancelsOnly) {
             throw ExtensionRequest.invalid("hard and cancel_only exclude each other");
         }
@@ -288,8 +247,8 @@ public final class AnalysisCommands {
         AnalysisMetadata later = find(id(request));
         AnalysisStore analysisStore = ledger(request.project());
         AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
-        AnalysisMetadata earlier = request.has("earlier")
-                ? find(AnalysisId.parse(request.text("earlier"), request.project()))
+        AnalysisMetadata earlier = request.has(EARLIER)
+                ? find(AnalysisId.parse(request.text(EARLIER), request.project()))
                 : analysisStore
                         .before(later)
                         .orElseThrow(() -> new SynapException(
@@ -300,8 +259,8 @@ public final class AnalysisCommands {
     }
 
     private ExtensionReply metrics(ExtensionRequest request) {
-        AnalysisId id = AnalysisId.parse(request.text("id"));
-        request.caller().require(ProjectPermission.READ, id.project());
+        AnalysisId id = AnalysisId.parse(request.text(ID));
+        request.caller().require(Permission.READ, id.project());
         AnalysisMetadata analysis = find(id);
         ObjectNode shown = shown(analysis);
         JsonNode report = shown.path("result");

@@ -1,5 +1,9 @@
 package io.synap.logs.analysis.report;
 
+import static io.synap.logs.descriptor.AnalysisDescriptors.FILE;
+import static io.synap.logs.descriptor.AnalysisDescriptors.ROOM;
+import static io.synap.logs.descriptor.LogFields.SOURCE;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.RoomInfo;
 import io.synap.extension.command.ExtensionRequest;
@@ -36,19 +40,19 @@ record AnalysisScope(String file, String room, ObjectNode filters) {
                         !NO_FILTERS.contains(each.getKey()) && !each.getValue().isNull())
                 .sorted(Map.Entry.comparingByKey())
                 .forEach(each -> filters.set(each.getKey(), each.getValue()));
-        AnalysisScope scope = new AnalysisScope(request.text("file", ""), request.text("room", ""), filters);
+        AnalysisScope scope = new AnalysisScope(request.text(FILE, ""), request.text(ROOM, ""), filters);
         if (SnakeCaseJson.write(scope).length > BYTES_MAX) {
             throw ExtensionRequest.invalid("the filters of an analysis have at most " + BYTES_MAX + " bytes");
         }
         var _ = LogRecordQuery.filter(filters);
         request.checkRange();
-        if (request.has("file") && (request.has("room") || request.has("source"))) {
+        if (request.has(FILE) && (request.has(ROOM) || request.has(SOURCE))) {
             throw ExtensionRequest.invalid("an analysis of a file has no room and no source");
         }
-        if (request.has("file")) {
+        if (request.has(FILE)) {
             var _ = scope.storedFile(store, request.project());
         }
-        if (request.has("room")) {
+        if (request.has(ROOM)) {
             if (scope.room().isEmpty() || scope.room().startsWith(ReservedNames.PREFIX)) {
                 throw ExtensionRequest.invalid(
                         "room must name a room that does not start with " + ReservedNames.PREFIX);

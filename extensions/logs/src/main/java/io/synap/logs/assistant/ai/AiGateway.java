@@ -1,10 +1,10 @@
 package io.synap.logs.assistant.ai;
 
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * offers no tools to a model. Its methods wait, and check no permission. Thread-safe.
  */
 public final class AiGateway {
-    public static final List<LogCommand> COMMANDS = AiCommands.COMMANDS;
     public static final int ANSWER_TOKENS_MAX = 8192;
 
     /** The errors which say that no model has answered. */
@@ -79,7 +78,7 @@ public final class AiGateway {
         this.choices = new AiProviderRegistry(store, outboundTransport);
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return new AiCommands(this, choices).handlers();
     }
 

@@ -1,17 +1,20 @@
 package io.synap.logs.assistant.context;
 
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.logs.descriptor.TicketDescriptors.TICKET_ANALYSIS;
+import static io.synap.logs.descriptor.TicketDescriptors.TIER;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.extension.tokenbudget.TokenBudget;
 import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import java.util.List;
+import io.synap.protocol.command.CommandSpec;
 import java.util.Map;
 
 /** Returns an analysis' context within a token budget. Thread-safe. */
@@ -19,33 +22,23 @@ public final class PromptContextCommands {
     /** For a caller that puts the server's address before the link. */
     private static final int ORIGIN_TOKENS = 40;
 
-    private static final LogCommand GET = LogCommand.of(
-                    "logs.context",
-                    ProjectPermission.READ,
-                    "Shows an analysis for a language model, within a budget of tokens.")
-            .at("GET", LogCommand.PROJECT + "/mcp/context")
-            .takes("project:string analysis?:string tier?:string cursor?:string")
-            .answers(TokenBudget.FIELDS);
-
-    public static final List<LogCommand> COMMANDS = List.of(GET);
-
     private final LogProjectStore store;
 
     public PromptContextCommands(LogProjectStore store) {
         this.store = store;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(GET, this::get);
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(TicketDescriptors.CONTEXT, this::get);
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        DetailTier tier = DetailTier.of(request.text("tier", DetailTier.STANDARD.text()));
-        String cursor = request.has("cursor") ? request.text("cursor") : null;
+        DetailTier tier = DetailTier.of(request.text(TIER, DetailTier.STANDARD.text()));
+        String cursor = request.has(CURSOR) ? request.text(CURSOR) : null;
         // A cursor keeps to its analysis when a later one is completed.
         String ofCursor = cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));
         AnalysisPromptContext context =
-                AnalysisPromptContext.of(store, request.project(), request.text("analysis", ofCursor));
+                AnalysisPromptContext.of(store, request.project(), request.text(TICKET_ANALYSIS, ofCursor));
         String id = context.analysis().map(CompletedAnalysis::id).orElse("");
         ObjectNode evidence = context.evidence(tier, store.newRedactor());
         if (id.isEmpty()) {

@@ -1,5 +1,13 @@
 package io.synap.logs.assistant.ticket;
 
+import static io.synap.logs.descriptor.TicketDescriptors.ANALYSIS;
+import static io.synap.logs.descriptor.TicketDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.TicketDescriptors.ID;
+import static io.synap.logs.descriptor.TicketDescriptors.PATTERNS;
+import static io.synap.logs.descriptor.TicketDescriptors.SEVERITY;
+import static io.synap.logs.descriptor.TicketDescriptors.STATUS;
+import static io.synap.logs.descriptor.TicketDescriptors.TITLE;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.codec.Codec;
@@ -12,8 +20,6 @@ import io.synap.client.transport.Durability;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.text.SnakeCaseJson;
@@ -21,11 +27,13 @@ import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.extension.tokenbudget.TokenBudget;
 import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.assistant.context.AnalysisPromptContext;
+import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -40,59 +48,24 @@ public final class LogTicketCommands {
     private static final int DESCRIPTION_CHARS_MAX = 4000;
     private static final int PATTERNS_MAX = 10;
 
-    private static final String ALL = LogCommand.PROJECT + "/mcp/tickets";
-    private static final String ONE = ALL + "/{id}";
-    private static final String SHOWN = "id:string title:string description:string severity:string status:string"
-            + " analysis:string patterns:array author:string created_ms:integer updated_ms:integer link:string"
-            + " evidence?:object";
-
-    private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_ticket", ProjectPermission.WRITE, "Creates a ticket, with a copy of its evidence.")
-            .at("POST", ALL)
-            .takes("project:string id?:string title:string description?:string severity?:string analysis?:string"
-                    + " patterns?:array")
-            .answers(SHOWN + " created:boolean")
-            .status(201);
-    private static final LogCommand LIST = Ticket.FIELDS.declare(LogCommand.of(
-                    "logs.list_tickets", ProjectPermission.READ, "Lists the tickets of a project, the newest first.")
-            .at("GET", ALL)
-            .takes("project:string row_cursors?:boolean"));
-    private static final LogCommand GET = LogCommand.of(
-                    "logs.get_ticket", ProjectPermission.READ, "Shows a ticket with its evidence.")
-            .at("GET", ONE)
-            .takes("project:string id:string")
-            .answers(SHOWN);
-    private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_ticket", ProjectPermission.WRITE, "Changes the status or the severity of a ticket.")
-            .at("PATCH", ONE)
-            .takes("project:string id:string status?:string severity?:string")
-            .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_ticket", ProjectPermission.CONFIGURE, "Deletes a ticket.")
-            .at("DELETE", ONE)
-            .takes("project:string id:string")
-            .answers("id:string deleted:boolean");
-
-    public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE);
-
     private final LogProjectStore store;
 
     public LogTicketCommands(LogProjectStore store) {
         this.store = store;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                CREATE, this::create,
-                LIST, this::list,
-                GET, request -> ExtensionReply.of(linked(request, json(get(request)))),
-                UPDATE, this::update,
-                DELETE, this::delete);
+                TicketDescriptors.CREATE_TICKET, this::create,
+                TicketDescriptors.LIST_TICKETS, this::list,
+                TicketDescriptors.GET_TICKET, request -> ExtensionReply.of(linked(request, json(get(request)))),
+                TicketDescriptors.UPDATE_TICKET, this::update,
+                TicketDescriptors.DELETE_TICKET, this::delete);
     }
 
     private ExtensionReply create(ExtensionRequest request) {
         // The answer has evidence from the logs.
-        request.caller().require(ProjectPermission.READ, request.project());
+        request.caller().require(Permission.READ, request.project());
         Ticket ticket = requested(request);
         ProjectRooms rooms = store.rooms(request.project());
         // Before the evidence is read, so that a repetition also succeeds if the analysis has been deleted.
@@ -113,25 +86,25 @@ public final class LogTicketCommands {
     }
 
     private Ticket requested(ExtensionRequest request) {
-        String title = request.text("title").strip();
+        String title = request.text(TITLE).strip();
         if (title.isEmpty() || title.length() > TITLE_CHARS_MAX || title.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid(
                     "title has 1 to " + TITLE_CHARS_MAX + " characters, and no control characters");
         }
-        String description = request.text("description", "");
+        String description = request.text(DESCRIPTION, "");
         if (description.length() > DESCRIPTION_CHARS_MAX) {
             throw ExtensionRequest.invalid("description has at most " + DESCRIPTION_CHARS_MAX + " characters");
         }
         String random = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 12);
         long now = store.clock().millis();
         return new Ticket(
-                LogProjectStore.checkId("ticket", request.text("id", random)),
+                LogProjectStore.checkId("ticket", request.text(ID, random)),
                 title,
                 description,
-                choice(request, "severity", "medium", Ticket.SEVERITIES),
+                request.choice(SEVERITY, "medium", Ticket.SEVERITIES),
                 Ticket.STATUSES.getFirst(),
-                request.text("analysis", ""),
-                FullScanRunner.texts(request, "patterns", PATTERNS_MAX).stream()
+                request.text(ANALYSIS, ""),
+                FullScanRunner.texts(request, PATTERNS, PATTERNS_MAX).stream()
                         .distinct()
                         .toList(),
                 request.caller().user(),
@@ -139,17 +112,9 @@ public final class LogTicketCommands {
                 now);
     }
 
-    private static String choice(ExtensionRequest request, String name, String otherwise, List<String> choices) {
-        String chosen = request.text(name, otherwise);
-        if (!choices.contains(chosen)) {
-            throw ExtensionRequest.invalid(name + " must be one of " + String.join(", ", choices));
-        }
-        return chosen;
-    }
-
     /** The ticket that the same request has made. Without an id, one that is done does not count: its problem has returned. */
     private Optional<ObjectNode> earlier(ExtensionRequest request, Ticket ticket) {
-        if (!request.has("id")) {
+        if (!request.has(ID)) {
             return events(request)
                     .filter(event -> {
                         Ticket other = ticket(event);
@@ -204,15 +169,13 @@ public final class LogTicketCommands {
     }
 
     private synchronized ExtensionReply update(ExtensionRequest request) {
-        request.caller().require(ProjectPermission.READ, request.project());
-        if (!request.has("status") && !request.has("severity")) {
+        request.caller().require(Permission.READ, request.project());
+        if (!request.has(STATUS) && !request.has(SEVERITY)) {
             throw ExtensionRequest.invalid("status or severity is missing");
         }
         ObjectNode json = json(get(request));
-        json.put("status", choice(request, "status", json.path("status").asText(), Ticket.STATUSES))
-                .put(
-                        "severity",
-                        choice(request, "severity", json.path("severity").asText(), Ticket.SEVERITIES))
+        json.put("status", request.choice(STATUS, json.path("status").asText(), Ticket.STATUSES))
+                .put("severity", request.choice(SEVERITY, json.path("severity").asText(), Ticket.SEVERITIES))
                 .put("updated_ms", store.clock().millis());
         put(store.rooms(request.project()), json);
         return ExtensionReply.of(linked(request, json));
@@ -222,7 +185,7 @@ public final class LogTicketCommands {
         durable().remove(store.rooms(request.project()).tickets(), get(request).offset());
         return ExtensionReply.of(SnakeCaseJson.MAPPER
                 .createObjectNode()
-                .put("id", request.text("id"))
+                .put("id", request.text(ID))
                 .put("deleted", true));
     }
 
@@ -247,14 +210,14 @@ public final class LogTicketCommands {
     }
 
     private Optional<RoomEvent<byte[]>> find(ExtensionRequest request) {
-        Optional<String> id = Optional.of(LogProjectStore.checkId("ticket", request.text("id")));
+        Optional<String> id = Optional.of(LogProjectStore.checkId("ticket", request.text(ID)));
         return events(request).filter(event -> event.key().equals(id)).findFirst();
     }
 
     private RoomEvent<byte[]> get(ExtensionRequest request) {
         return find(request)
                 .orElseThrow(() -> new SynapException(
-                        ErrorCode.TICKET_NOT_FOUND, "no ticket has the id '" + request.text("id") + "'"));
+                        ErrorCode.TICKET_NOT_FOUND, "no ticket has the id '" + request.text(ID) + "'"));
     }
 
     private static Ticket ticket(RoomEvent<byte[]> event) {

@@ -1,21 +1,29 @@
 package io.synap.logs.export.share;
 
+import static io.synap.logs.descriptor.ShareLinkDescriptors.ANALYSIS_ID;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.EXPIRES_IN_MS;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.ID;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.MAX_VIEWS;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.NAME;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
+
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.settings.LinkSettings;
 import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.ReportExporter;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -26,45 +34,6 @@ import java.util.stream.Stream;
 public final class ShareLinkCommands {
     private static final long LIFE_MILLIS = Duration.ofDays(7).toMillis();
     private static final int NAME_CHARS_MAX = 100;
-    private static final int VIEWS_MAX = 1_000_000;
-
-    private static final String ALL = LogCommand.PROJECT + "/share";
-    private static final String SHOWN = "id:string project:string analysis_id:string name:string status:string"
-            + " has_password:boolean redact:boolean views:integer max_views:any created_by:string created_ms:integer"
-            + " expires_ms:integer viewed_ms:any revoked_ms:any";
-
-    private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_share",
-                    ProjectPermission.CONFIGURE,
-                    "Creates a link that shows an analysis without a login.")
-            .at("POST", ALL)
-            .takes("project:string analysis_id:string name?:string expires_in_ms?:integer password?:string"
-                    + " max_views?:integer redact?:boolean")
-            .answers(SHOWN + " url:string")
-            .status(201);
-    private static final LogCommand LIST = fields(() -> 0)
-            .declare(LogCommand.of(
-                            "logs.list_shares",
-                            ProjectPermission.READ,
-                            "Lists the share links of a project, the newest first.")
-                    .at("GET", ALL)
-                    .takes("project:string"));
-    private static final LogCommand REVOKE = LogCommand.of(
-                    "logs.revoke_share", ProjectPermission.CONFIGURE, "Ends a share link.")
-            .at("DELETE", ALL + "/{id}")
-            .takes("project:string id:string")
-            .answers(SHOWN);
-    /** It writes, because it counts the view. */
-    public static final LogCommand OPEN = LogCommand.of(
-                    "logs.open_share", ProjectPermission.WRITE, "Shows the report of a share link.")
-            .at("GET", "/shared/{token}")
-            .at("POST", "/shared/{token}")
-            .takes("token:string format?:string")
-            .reading(LogCommand.Body.BYTES)
-            .answersAs("text/html", "application/json")
-            .with(LogCommand.Trait.PUBLIC);
-
-    public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, REVOKE, OPEN);
 
     private final LogProjectStore store;
     private final LinkSettings settings;
@@ -79,8 +48,16 @@ public final class ShareLinkCommands {
                 new ShareLinkRequest.Site(store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(CREATE, this::create, LIST, this::list, REVOKE, this::revoke, OPEN, this::open);
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                ShareLinkDescriptors.CREATE_SHARE,
+                this::create,
+                ShareLinkDescriptors.LIST_SHARES,
+                this::list,
+                ShareLinkDescriptors.REVOKE_SHARE,
+                this::revoke,
+                ShareLinkDescriptors.OPEN_SHARE,
+                this::open);
     }
 
     /** Removes the links of a project that is deleted. */
@@ -116,18 +93,18 @@ public final class ShareLinkCommands {
 
     private ExtensionReply create(ExtensionRequest request) {
         // The link would show what its creator may not see.
-        request.caller().require(ProjectPermission.READ, request.project());
+        request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
-        String name = request.text("name", "").strip();
+        String name = request.text(NAME, "").strip();
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid(
                     "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
         long life = life(request);
-        long maxViews = request.integer("max_views", 0, 1, VIEWS_MAX);
-        boolean redacted = !request.has("redact") || request.flag("redact");
-        CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text("analysis_id"));
-        String passwordHash = request.has("password") ? hash(request.text("password")) : "";
+        long maxViews = request.integer(MAX_VIEWS, 0);
+        boolean redacted = !request.has(REDACT) || request.flag(REDACT);
+        CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(ANALYSIS_ID));
+        String passwordHash = request.has(PASSWORD) ? hash(request.text(PASSWORD)) : "";
         ShareLinkToken token = ShareLinkToken.random();
         long now = store.clock().millis();
         ShareLink link = new ShareLink(
@@ -155,7 +132,7 @@ public final class ShareLinkCommands {
 
     private long life(ExtensionRequest request) {
         long max = settings.shareLifeMax().toMillis();
-        long life = request.integer("expires_in_ms", Math.min(LIFE_MILLIS, max), 1, Long.MAX_VALUE);
+        long life = request.integer(EXPIRES_IN_MS, Math.min(LIFE_MILLIS, max));
         if (life > max) {
             throw ExtensionRequest.invalid(
                     "a link lasts at most " + settings.shareLifeMax().toDays()
@@ -198,7 +175,7 @@ public final class ShareLinkCommands {
     /** Also in a project that is deleted, whose links would work again when it is restored. */
     private ExtensionReply revoke(ExtensionRequest request) {
         long now = store.clock().millis();
-        ShareLink link = links.find(request.text("id"))
+        ShareLink link = links.find(request.text(ID))
                 .filter(found -> found.project().equals(request.project()))
                 .flatMap(found -> links.change(found.id(), present -> present.revoked(now)))
                 .orElseThrow(() -> new SynapException(

@@ -1,5 +1,9 @@
 package io.synap.logs.export.share;
 
+import static io.synap.logs.descriptor.ShareLinkDescriptors.FORMAT;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.TOKEN;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -80,7 +84,7 @@ final class ShareLinkRequest {
     }
 
     private ShareLink link() {
-        ShareLinkToken token = new ShareLinkToken(request.text("token"));
+        ShareLinkToken token = new ShareLinkToken(request.text(TOKEN));
         ShareLink link = site.guard()
                 .find(network, token.id(), () -> site.links().find(token.id()).filter(token::opens))
                 .orElseThrow(this::unknown);
@@ -113,7 +117,7 @@ final class ShareLinkRequest {
     }
 
     private ExtensionReply answer(ShareLink link) throws IOException {
-        if (request.has("password")) {
+        if (request.has(PASSWORD)) {
             throw ExtensionRequest.invalid("a password must not be in the address; send it in the body of a POST");
         }
         ExportFormat format = format();
@@ -146,7 +150,7 @@ final class ShareLinkRequest {
 
     private ExportFormat format() {
         return switch (request.text(
-                "format", accepts(ExportFormat.JSON) && !accepts(ExportFormat.HTML) ? "json" : "html")) {
+                FORMAT, accepts(ExportFormat.JSON) && !accepts(ExportFormat.HTML) ? "json" : "html")) {
             case "html" -> ExportFormat.HTML;
             case "json" -> ExportFormat.JSON;
             default -> throw ExtensionRequest.invalid("format must be html or json");

@@ -1,5 +1,6 @@
 package io.synap.logs.ingest.shipper;
 
+import static io.synap.logs.descriptor.LogIngestDescriptors.INDEX;
 import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -51,7 +52,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
     public ExtensionReply.Bytes receive(
             ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         byte[] body = payload.bytes();
-        String index = request.text("index", "");
+        String index = request.text(INDEX, "");
         StringBuilder items = new StringBuilder();
         for (int at = nextLine(body, 0); at < body.length; ) {
             Action action = action(body, at, index);

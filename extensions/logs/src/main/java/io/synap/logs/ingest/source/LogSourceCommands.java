@@ -1,30 +1,27 @@
 package io.synap.logs.ingest.source;
 
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.LogSourceDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.logs.store.LogSourceProgress;
-import java.util.List;
+import io.synap.protocol.command.CommandSpec;
 import java.util.Map;
 import java.util.UUID;
 
 /** Creates, lists, stops, starts and deletes the sources of a project. Thread-safe. */
 public final class LogSourceCommands {
     private static final String HIDDEN = "***";
-    private static final String ALL = LogCommand.PROJECT + "/streaming/sources";
-    private static final String ONE = ALL + "/{id}";
-    private static final String NAMED = "project:string id:string";
-    private static final String SHOWN = NAMED + " name:string type:string " + SourceDefinitionParser.ARGUMENTS
-            + " state:string reason?:string retries?:integer retry_ms?:integer created_ms:integer deleted_ms?:integer"
-            + " lines:integer entries:integer bytes:integer problems:object formats:object first_ms?:integer"
-            + " last_ms?:integer";
 
     private record Row(LogSourceDefinition source, LogSourceStatus status, LogSourceProgress counts) {}
 
@@ -44,41 +41,6 @@ public final class LogSourceCommands {
             .time("deleted_ms", row -> row.source().deletedMillis())
             .searching("id", "name", "path");
 
-    private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_source", ProjectPermission.CONFIGURE, "Creates a source of a project, and starts it.")
-            .at("POST", ALL)
-            .takes("project:string type:string id?:string name?:string " + SourceDefinitionParser.ARGUMENTS)
-            .answers(SHOWN)
-            .status(201);
-    private static final LogCommand LIST =
-            FIELDS.declare(LogCommand.of("logs.list_sources", ProjectPermission.READ, "Lists the sources of a project.")
-                    .at("GET", ALL)
-                    .takes("project:string deleted?:boolean"));
-    private static final LogCommand GET = LogCommand.of(
-                    "logs.get_source", ProjectPermission.READ, "Shows a source with its state and its counts.")
-            .at("GET", ONE)
-            .takes(NAMED)
-            .answers(SHOWN);
-    private static final LogCommand STOP = LogCommand.of(
-                    "logs.stop_source", ProjectPermission.CONFIGURE, "Stops a source.")
-            .at("POST", ONE + "/stop")
-            .takes(NAMED)
-            .answers(SHOWN);
-    private static final LogCommand START = LogCommand.of(
-                    "logs.start_source",
-                    ProjectPermission.CONFIGURE,
-                    "Starts a source that is stopped, failing or deleted softly.")
-            .at("POST", ONE + "/start")
-            .takes(NAMED)
-            .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_source", ProjectPermission.CONFIGURE, "Stops and deletes a source; its records stay.")
-            .at("DELETE", ONE)
-            .takes(NAMED + " hard?:boolean")
-            .answers(SHOWN);
-
-    public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, STOP, START, DELETE);
-
     private final LogProjectStore store;
     private final LogSourceSupervisor sources;
 
@@ -87,25 +49,25 @@ public final class LogSourceCommands {
         this.sources = sources;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                CREATE,
+                LogSourceDescriptors.CREATE_SOURCE,
                 this::create,
-                LIST,
+                LogSourceDescriptors.LIST_SOURCES,
                 this::list,
-                GET,
+                LogSourceDescriptors.GET_SOURCE,
                 this::get,
-                STOP,
-                request -> show(sources.stop(request.project(), request.text("id"))),
-                START,
-                request -> show(sources.start(request.project(), request.text("id"))),
-                DELETE,
-                request -> show(sources.delete(request.project(), request.text("id"), request.flag("hard"))));
+                LogSourceDescriptors.STOP_SOURCE,
+                request -> show(sources.stop(request.project(), request.text(ID))),
+                LogSourceDescriptors.START_SOURCE,
+                request -> show(sources.start(request.project(), request.text(ID))),
+                LogSourceDescriptors.DELETE_SOURCE,
+                request -> show(sources.delete(request.project(), request.text(ID), request.flag(HARD))));
     }
 
     private ExtensionReply create(ExtensionRequest request) {
         var _ = store.catalogue().project(request.project());
-        String name = request.text("name", "");
+        String name = request.text(NAME, "");
         String id = LogProjectStore.isId(name) ? name : UUID.randomUUID().toString();
         LogSourceDefinition source =
                 SourceDefinitionParser.of(request, id, store.clock().millis());
@@ -114,7 +76,7 @@ public final class LogSourceCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        boolean deleted = request.flag("deleted");
+        boolean deleted = request.flag(DELETED);
         Map<String, LogSourceProgress> counts = store.rooms(request.project()).sources();
         return FIELDS.answer(
                 request,
@@ -125,7 +87,7 @@ public final class LogSourceCommands {
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        LogSourceDefinition source = sources.find(request.project(), request.text("id"));
+        LogSourceDefinition source = sources.find(request.project(), request.text(ID));
         if (source.deletedMillis() != 0) {
             throw LogSourceSupervisor.notFound(source.id());
         }

@@ -1,10 +1,24 @@
 package io.synap.logs.ingest.source;
 
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogSourceDescriptors.COMMAND;
+import static io.synap.logs.descriptor.LogSourceDescriptors.FROM;
+import static io.synap.logs.descriptor.LogSourceDescriptors.HEADERS;
+import static io.synap.logs.descriptor.LogSourceDescriptors.INTERVAL_MS;
+import static io.synap.logs.descriptor.LogSourceDescriptors.PATH;
+import static io.synap.logs.descriptor.LogSourceDescriptors.PORT;
+import static io.synap.logs.descriptor.LogSourceDescriptors.PROTOCOL;
+import static io.synap.logs.descriptor.LogSourceDescriptors.TYPE;
+import static io.synap.logs.descriptor.LogSourceDescriptors.URL;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
+import io.synap.logs.descriptor.LogSourceDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
+import io.synap.protocol.command.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -16,10 +30,6 @@ import java.util.stream.Stream;
 
 /** Reads the definition of a source from a request. Its methods throw INVALID_ARGUMENT. Stateless. */
 final class SourceDefinitionParser {
-    static final String ARGUMENTS =
-            "port?:integer protocol?:string path?:string from?:string command?:string url?:string"
-                    + " headers?:object interval_ms?:integer";
-
     private static final int NAME_CHARS_MAX = 200;
     private static final int TEXT_CHARS_MAX = 2048;
     private static final int PORT_MAX = 65_535;
@@ -37,35 +47,35 @@ final class SourceDefinitionParser {
 
     /** @param id for a request that has none */
     static LogSourceDefinition of(ExtensionRequest request, String id, long nowMillis) {
-        LogSourceType type = LogSourceType.named(request.text("type"))
+        LogSourceType type = LogSourceType.named(request.text(TYPE))
                 .orElseThrow(() -> ExtensionRequest.invalid("type must be one of "
                         + Stream.of(LogSourceType.values())
                                 .map(LogSourceType::text)
                                 .toList()));
-        for (String field : ARGUMENTS.split(" ", -1)) {
-            String name = field.substring(0, field.indexOf('?'));
-            if (request.has(name) && !type.takes(name)) {
+        for (Field field : LogSourceDescriptors.TYPE_SETTINGS.fields()) {
+            String name = field.name();
+            if (request.has(field) && !type.takes(name)) {
                 throw ExtensionRequest.invalid("a source of the type " + type.text() + " has no " + name);
             }
         }
-        if (type.takes("port") && !request.has("port")) {
+        if (type.takes("port") && !request.has(PORT)) {
             throw ExtensionRequest.invalid("port is missing");
         }
-        String checkedId = LogProjectStore.checkId("source", request.text("id", id));
+        String checkedId = LogProjectStore.checkId("source", request.text(ID, id));
         return new LogSourceDefinition(
                 request.project(),
                 checkedId,
-                request.has("name") ? text(request, "name", NAME_CHARS_MAX) : checkedId,
+                request.has(NAME) ? text(request, NAME, NAME_CHARS_MAX) : checkedId,
                 type.text(),
-                type.takes("protocol") ? choice(request, "protocol", "both", "tcp", "udp") : "",
-                (int) request.integer("port", 0, 1, PORT_MAX),
-                type.takes("path") ? path(text(request, "path", TEXT_CHARS_MAX)) : "",
-                type.takes("from") ? choice(request, "from", "beginning", "end") : "",
-                type.takes("command") ? text(request, "command", NAME_CHARS_MAX) : "",
-                type.takes("url") ? url(text(request, "url", TEXT_CHARS_MAX)) : "",
+                type.takes("protocol") ? choice(request, PROTOCOL, "both", "tcp", "udp") : "",
+                (int) request.integer(PORT, 0, 1, PORT_MAX),
+                type.takes("path") ? path(text(request, PATH, TEXT_CHARS_MAX)) : "",
+                type.takes("from") ? choice(request, FROM, "beginning", "end") : "",
+                type.takes("command") ? text(request, COMMAND, NAME_CHARS_MAX) : "",
+                type.takes("url") ? url(text(request, URL, TEXT_CHARS_MAX)) : "",
                 headers(request),
                 request.integer(
-                        "interval_ms",
+                        INTERVAL_MS,
                         type == LogSourceType.HTTP ? POLL_MILLIS : 0,
                         INTERVAL_MILLIS_MIN,
                         INTERVAL_MILLIS_MAX),
@@ -74,19 +84,19 @@ final class SourceDefinitionParser {
                 0);
     }
 
-    private static String text(ExtensionRequest request, String name, int charsMax) {
-        String text = request.text(name);
+    private static String text(ExtensionRequest request, Field field, int charsMax) {
+        String text = request.text(field);
         if (text.isBlank() || text.length() > charsMax || text.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(name + " has 1 to " + charsMax + " characters, and no control characters");
+            throw ExtensionRequest.invalid(field + " has 1 to " + charsMax + " characters, and no control characters");
         }
         return text;
     }
 
     /** @param choices the default first */
-    private static String choice(ExtensionRequest request, String name, String... choices) {
-        String text = request.text(name, choices[0]);
+    private static String choice(ExtensionRequest request, Field field, String... choices) {
+        String text = request.text(field, choices[0]);
         if (!List.of(choices).contains(text)) {
-            throw ExtensionRequest.invalid(name + " must be one of " + List.of(choices));
+            throw ExtensionRequest.invalid(field + " must be one of " + List.of(choices));
         }
         return text;
     }
@@ -117,8 +127,8 @@ final class SourceDefinitionParser {
     }
 
     private static Map<String, String> headers(ExtensionRequest request) {
-        JsonNode given = request.arguments().path("headers");
-        if (request.has("headers")
+        JsonNode given = request.arguments().path(HEADERS.name());
+        if (request.has(HEADERS)
                 && (!given.isObject()
                         || given.size() > HEADERS_MAX
                         || given.toString().length() > HEADER_CHARS_MAX)) {

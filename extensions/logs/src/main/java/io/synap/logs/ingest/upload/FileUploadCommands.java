@@ -1,5 +1,10 @@
 package io.synap.logs.ingest.upload;
 
+import static io.synap.logs.descriptor.FileUploadDescriptors.WAIT;
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -7,15 +12,15 @@ import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.command.StorageErrorMapper;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.FileUploadDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.WorkerControlEvent;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -54,36 +59,6 @@ public final class FileUploadCommands {
     private static final Duration PURGE_WAIT = Duration.ofSeconds(10);
     private static final int ACCEPTED = 202;
 
-    private static final String FILES = LogCommand.PROJECT + "/files";
-    private static final String SHOWN = "id:string project:string name:string status:string error?:string bytes:integer"
-            + " lines:integer lines_processed:integer entries:integer formats:object problems:object"
-            + " created_ms:integer ended_ms?:integer deleted_ms?:integer";
-
-    private static final LogCommand UPLOAD = LogCommand.of(
-                    "logs.upload_file", ProjectPermission.WRITE, "Uploads a log file, as the body or in a form.")
-            .at("POST", FILES)
-            .at("PUT", FILES)
-            .takes("project:string name?:string wait?:boolean")
-            .answers(SHOWN + " others?:array")
-            .reading(LogCommand.Body.STREAM)
-            .status(201);
-    private static final LogCommand LIST = UploadedFileView.FIELDS.declare(
-            LogCommand.of("logs.list_files", ProjectPermission.READ, "Lists the files of a project.")
-                    .at("GET", FILES)
-                    .takes("project:string deleted?:boolean"));
-    private static final LogCommand GET = LogCommand.of(
-                    "logs.get_file", ProjectPermission.READ, "Shows a file with the progress of its upload.")
-            .at("GET", FILES + "/{id}")
-            .takes("project:string id:string")
-            .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_file", ProjectPermission.CONFIGURE, "Hides a file and its records, or removes them.")
-            .at("DELETE", FILES + "/{id}")
-            .takes("project:string id:string hard?:boolean")
-            .answers("id:string deleted:boolean removed:boolean");
-
-    public static final List<LogCommand> COMMANDS = List.of(UPLOAD, LIST, GET, DELETE);
-
     private final LogProjectStore store;
     private final MetadataStore catalogue;
     private final MalwareScanner scanner;
@@ -100,8 +75,16 @@ public final class FileUploadCommands {
         this.isPrimary = isPrimary;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(UPLOAD, this::upload, LIST, this::list, GET, this::get, DELETE, this::delete);
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                FileUploadDescriptors.UPLOAD_FILE,
+                this::upload,
+                FileUploadDescriptors.LIST_FILES,
+                this::list,
+                FileUploadDescriptors.GET_FILE,
+                this::get,
+                FileUploadDescriptors.DELETE_FILE,
+                this::delete);
     }
 
     /** Ends the uploads to a project that has been deleted. They append no line after this has returned. */
@@ -113,7 +96,7 @@ public final class FileUploadCommands {
 
     private ExtensionReply upload(ExtensionRequest request) throws IOException {
         ProjectRooms rooms = store.rooms(request.project());
-        boolean waits = request.flag("wait");
+        boolean waits = request.flag(WAIT);
         boolean isForm = request.header("content-type").toLowerCase(Locale.ROOT).startsWith("multipart/");
         long bytesMax = store.settings().uploadBytesMax() + (isForm ? FORM_BYTES_MAX : 0);
         String length = request.header("content-length");
@@ -194,7 +177,7 @@ public final class FileUploadCommands {
 
     private UploadedFileMetadata receive(
             ExtensionRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads) {
-        LogFileUpload upload = begin(request.project(), name(request.text("name", nameInForm)), content);
+        LogFileUpload upload = begin(request.project(), name(request.text(NAME, nameInForm)), content);
         uploads.add(upload);
         try {
             upload.run(scanner);
@@ -299,7 +282,7 @@ public final class FileUploadCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        boolean deleted = request.flag("deleted");
+        boolean deleted = request.flag(DELETED);
         return UploadedFileView.FIELDS.answer(
                 request,
                 shown(
@@ -336,7 +319,7 @@ public final class FileUploadCommands {
     }
 
     private UploadedFileMetadata file(ExtensionRequest request, boolean alsoDeleted) {
-        String id = LogProjectStore.checkId("file", request.text("id"));
+        String id = LogProjectStore.checkId("file", request.text(ID));
         return catalogue
                 .find(UploadedFileMetadata.KIND, request.project(), id)
                 .filter(file -> alsoDeleted || file.deletedMillis() == 0)
@@ -344,7 +327,7 @@ public final class FileUploadCommands {
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
-        boolean hard = request.flag("hard");
+        boolean hard = request.flag(HARD);
         ProjectRooms rooms = store.rooms(request.project());
         String id = catalogue.exclusively(() -> {
             UploadedFileMetadata file = file(request, hard);

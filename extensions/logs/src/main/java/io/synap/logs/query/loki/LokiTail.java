@@ -2,6 +2,7 @@ package io.synap.logs.query.loki;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.LokiDescriptors;
 import io.synap.logs.query.logql.LabeledLogLine;
 import io.synap.logs.query.logql.LogQlPipeline;
 import io.synap.logs.query.logql.LogQlQuery;
@@ -15,10 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** A request for Loki's tail. Immutable. */
 public final class LokiTail {
     /** Below the root, and below a project. */
-    public static final String PATH = LokiApi.ROOT + "tail";
-
-    /** As the command catalogue has them. */
-    public static final String ARGUMENTS = "query:string start?:string since?:string limit?:integer delay_for?:string";
+    public static final String PATH = LokiDescriptors.ROOT + "/tail";
 
     /** Gives each line as a stream with one entry. */
     private record Entries(LogQlPipeline pipeline, boolean categorizes, int pastRecordsMax, long pastFromNanos)

@@ -6,7 +6,6 @@ import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
-import io.synap.extension.command.LogCommand;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.query.records.LogRecordQuery.Found;
@@ -48,11 +47,6 @@ public final class FilteredRecordScan {
         rooms = store.rooms(project);
         query = new LogRecordQuery(store, project, arguments);
         patterns = new StoredPatternReader(rooms).known();
-    }
-
-    /** Makes it a command that takes {@code from}, {@code to}, {@code search} and the filters on records. */
-    public static LogCommand declare(LogCommand command) {
-        return LogRecordQuery.FIELDS.declareFilters(command.takes(command.takes() + " from?:any to?:any"));
     }
 
     /** Whether lines that arrived a while ago are no records yet. */

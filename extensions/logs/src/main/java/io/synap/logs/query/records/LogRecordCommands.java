@@ -4,37 +4,25 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.Map;
 
 /** Lists the records of one project, or of all that the caller may read. Thread-safe. */
 public final class LogRecordCommands {
-    private static final LogCommand LIST = LogRecordQuery.declare(LogCommand.of(
-                    "logs.list_records", ProjectPermission.READ, "Lists the records of a project, the newest first.")
-            .at("GET", LogCommand.PROJECT + "/logs")
-            .at("GET", LogCommand.PROJECT + "/streaming/logs")
-            .takes("project:string count?:boolean"));
-    private static final LogCommand LIST_ALL = LogRecordQuery.declare(LogCommand.of(
-                    "logs.list_all_records",
-                    ProjectPermission.READ,
-                    "Lists the records of all projects that the caller may read.")
-            .at("GET", "/api/v1/logs")
-            .takes("count?:boolean"));
-
-    public static final List<LogCommand> COMMANDS = List.of(LIST, LIST_ALL);
-
     private final LogProjectStore store;
 
     public LogRecordCommands(LogProjectStore store) {
         this.store = store;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(LIST, this::list, LIST_ALL, this::listAll);
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                LogSearchDescriptors.LIST_RECORDS, this::list, LogSearchDescriptors.LIST_ALL_RECORDS, this::listAll);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
@@ -47,7 +35,7 @@ public final class LogRecordCommands {
                 .answer(store.catalogue()
                         .presentProjects()
                         .filter(LogRecordQuery.projects(request.arguments()))
-                        .filter(id -> request.caller().may(ProjectPermission.READ, id))
+                        .filter(id -> request.caller().may(Permission.READ, id))
                         .toList());
     }
 

@@ -1,11 +1,15 @@
 package io.synap.logs.query.records;
 
+import static io.synap.extension.command.ExtensionFields.ORDER_BY;
+import static io.synap.logs.descriptor.LogFields.COUNT;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
@@ -116,16 +120,16 @@ public final class LogRecordPager {
         this.readerOf = readerOf;
         this.store = store;
         this.request = request;
-        if (!request.text("order_by", "received_ms").equals("received_ms")) {
+        if (!request.text(ORDER_BY, "received_ms").equals("received_ms")) {
             throw ExtensionRequest.invalid("records can only be ordered by received_ms");
         }
         descending = ListQuerySchema.isDescending(request, true);
-        counts = request.flag("count");
+        counts = request.flag(COUNT);
         limit = ListQuerySchema.limit(request);
         offset = ListQuerySchema.offset(request);
         order = descending ? Place.ASCENDING.reversed() : Place.ASCENDING;
         heads = new PriorityQueue<>(order);
-        after = request.has("cursor") ? place(request.text("cursor"), descending) : null;
+        after = request.has(ExtensionFields.CURSOR) ? place(request.text(ExtensionFields.CURSOR), descending) : null;
         reached = after;
     }
 

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.StoredPatternReader;
@@ -176,11 +175,6 @@ public final class LogRecordQuery {
     public static Predicate<String> projects(ObjectNode arguments) {
         Predicate<Found> filter = FIELDS.filter(only(OF_PROJECT, arguments));
         return project -> filter.test(new Found(project, "", 0, 0, "", "", BLANK));
-    }
-
-    /** Makes it a command that takes the filters on records, {@code from}, {@code to} and the arguments of lists. */
-    public static LogCommand declare(LogCommand command) {
-        return FilteredRecordScan.declare(command).listing();
     }
 
     /** Checks the filters without waiting. */

@@ -1,5 +1,10 @@
 package io.synap.logs.query.search;
 
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.MODE;
+import static io.synap.logs.descriptor.LogSearchDescriptors.PATTERNS;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
@@ -20,11 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param isLate whether the time has ended before all patterns were searched
  */
 record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isLate) {
-    /** As {@link LogCommand#takes} has them, beside those of {@link Selection#declare}. */
-    static final String ARGUMENTS = "project:string q?:string mode?:string patterns?:integer last_ms?:integer";
 
     private static final int PATTERNS_DEFAULT = 5;
-    private static final int PATTERNS_MAX = 16;
     private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
 
     /** @param finder gives the patterns for a query and a limit */
@@ -32,17 +34,17 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             LogProjectStore store,
             ExtensionRequest request,
             BiFunction<String, Integer, SemanticPatternSearch.Result> finder) {
-        String mode = request.text("mode", "text");
+        String mode = request.text(MODE, "text");
         if (!Set.of("text", "meaning", "both").contains(mode)) {
             throw ExtensionRequest.invalid("mode must be text, meaning or both");
         }
-        int most = (int) request.integer("patterns", PATTERNS_DEFAULT, 1, PATTERNS_MAX);
+        int most = (int) request.integer(PATTERNS, PATTERNS_DEFAULT);
         ObjectNode arguments = request.arguments().deepCopy();
-        if (request.has("last_ms")) {
-            if (request.has("from")) {
+        if (request.has(LAST_MS)) {
+            if (request.has(FROM)) {
                 throw ExtensionRequest.invalid("a search has from or last_ms, not both");
             }
-            arguments.put("from", store.clock().millis() - request.integer("last_ms", 0, 1, LAST_MILLIS_MAX));
+            arguments.put("from", store.clock().millis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
         }
         if (mode.equals("text")) {
             return new LogSearchQuery(SearchCriteria.of(store, request.project(), arguments), null, false);

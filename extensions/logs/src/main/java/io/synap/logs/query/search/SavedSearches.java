@@ -1,17 +1,26 @@
 package io.synap.logs.query.search;
 
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.extension.command.ExtensionFields.TO;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogSearchDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.QUERY;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -48,46 +57,6 @@ public final class SavedSearches {
             .time("updated_ms", Saved::updatedMs)
             .searching("id", "name", "description");
 
-    private static final String ALL = LogCommand.PROJECT + "/saved-searches";
-    private static final String ONE = ALL + "/{id}";
-    private static final String SHOWN =
-            "project:string id:string name:string description:string query:object created_ms:integer"
-                    + " updated_ms:integer";
-
-    private static final LogCommand CREATE = LogCommand.of(
-                    "logs.create_search", ProjectPermission.CONFIGURE, "Saves a search.")
-            .at("POST", ALL)
-            .takes("project:string id:string name?:string description?:string query:object")
-            .answers(SHOWN)
-            .status(201);
-    private static final LogCommand LIST = FIELDS.declare(
-            LogCommand.of("logs.list_searches", ProjectPermission.READ, "Lists the saved searches of a project.")
-                    .at("GET", ALL)
-                    .takes("project:string"));
-    private static final LogCommand GET = LogCommand.of(
-                    "logs.get_search", ProjectPermission.READ, "Shows a saved search.")
-            .at("GET", ONE)
-            .takes("project:string id:string")
-            .answers(SHOWN);
-    private static final LogCommand UPDATE = LogCommand.of(
-                    "logs.update_search", ProjectPermission.CONFIGURE, "Changes a saved search.")
-            .at("PUT", ONE)
-            .takes("project:string id:string name?:string description?:string query?:object")
-            .answers(SHOWN);
-    private static final LogCommand DELETE = LogCommand.of(
-                    "logs.delete_search", ProjectPermission.CONFIGURE, "Deletes a saved search.")
-            .at("DELETE", ONE)
-            .takes("project:string id:string")
-            .answers("id:string deleted:boolean");
-    private static final LogCommand RUN = LogCommand.of(
-                    "logs.run_search", ProjectPermission.READ, "Runs a saved search.")
-            .at("GET", ONE + "/run")
-            .takes("project:string id:string from?:any to?:any last_ms?:integer count?:boolean order?:string"
-                    + " limit?:integer offset?:integer cursor?:string")
-            .answers(SearchCommands.SEARCH.answers());
-
-    public static final List<LogCommand> COMMANDS = List.of(CREATE, LIST, GET, UPDATE, DELETE, RUN);
-
     private final LogProjectStore store;
     private final MetadataStore catalogue;
     private final SearchCommands searches;
@@ -98,18 +67,18 @@ public final class SavedSearches {
         this.searches = searches;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
+    public Map<CommandSpec, ExtensionHandler> handlers() {
         return Map.of(
-                CREATE, this::create,
-                LIST, this::list,
-                GET, request -> ExtensionReply.of(find(request)),
-                UPDATE, this::update,
-                DELETE, this::delete,
-                RUN, this::run);
+                LogSearchDescriptors.CREATE_SEARCH, this::create,
+                LogSearchDescriptors.LIST_SEARCHES, this::list,
+                LogSearchDescriptors.GET_SEARCH, request -> ExtensionReply.of(find(request)),
+                LogSearchDescriptors.UPDATE_SEARCH, this::update,
+                LogSearchDescriptors.DELETE_SEARCH, this::delete,
+                LogSearchDescriptors.RUN_SEARCH, this::run);
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        String id = LogProjectStore.checkId("saved search", request.text("id"));
+        String id = LogProjectStore.checkId("saved search", request.text(ID));
         ObjectNode query = checkedQuery(request);
         return catalogue.exclusively(() -> {
             String project = catalogue.project(request.project()).id();
@@ -126,7 +95,7 @@ public final class SavedSearches {
     }
 
     private ExtensionReply update(ExtensionRequest request) {
-        ObjectNode query = request.has("query") ? checkedQuery(request) : null;
+        ObjectNode query = request.has(QUERY) ? checkedQuery(request) : null;
         return catalogue.exclusively(() -> {
             Saved before = find(request);
             return save(request, before, query == null ? before.query() : query);
@@ -137,8 +106,8 @@ public final class SavedSearches {
         Saved saved = new Saved(
                 before.project(),
                 before.id(),
-                text(request, "name", before.name(), NAME_CHARS_MAX),
-                text(request, "description", before.description(), DESCRIPTION_CHARS_MAX),
+                text(request, NAME, before.name(), NAME_CHARS_MAX),
+                text(request, DESCRIPTION, before.description(), DESCRIPTION_CHARS_MAX),
                 query,
                 before.createdMs(),
                 store.clock().millis());
@@ -146,17 +115,17 @@ public final class SavedSearches {
         return ExtensionReply.of(saved);
     }
 
-    private static String text(ExtensionRequest request, String name, String otherwise, int charsMax) {
-        String text = request.text(name, otherwise);
+    private static String text(ExtensionRequest request, Field field, String otherwise, int charsMax) {
+        String text = request.text(field, otherwise);
         if (text.length() > charsMax) {
-            throw ExtensionRequest.invalid(name + " has at most " + charsMax + " characters");
+            throw ExtensionRequest.invalid(field + " has at most " + charsMax + " characters");
         }
         return text;
     }
 
     /** Refuses what a search would refuse. */
     private ObjectNode checkedQuery(ExtensionRequest request) {
-        if (!(request.arguments().get("query") instanceof ObjectNode query)
+        if (!(request.arguments().get(QUERY.name()) instanceof ObjectNode query)
                 || SnakeCaseJson.write(query).length > QUERY_BYTES_MAX) {
             throw ExtensionRequest.invalid(
                     "query must be an object with the arguments of a search, of at most " + QUERY_BYTES_MAX + " bytes");
@@ -178,7 +147,7 @@ public final class SavedSearches {
     }
 
     private Saved find(ExtensionRequest request) {
-        String id = LogProjectStore.checkId("saved search", request.text("id"));
+        String id = LogProjectStore.checkId("saved search", request.text(ID));
         return catalogue
                 .find(KIND, catalogue.project(request.project()).id(), id)
                 .orElseThrow(() ->
@@ -202,7 +171,7 @@ public final class SavedSearches {
     /** A range in the request replaces the saved one. */
     private ExtensionReply run(ExtensionRequest request) {
         ObjectNode arguments = find(request).query().deepCopy();
-        if (request.has("from") || request.has("to") || request.has("last_ms")) {
+        if (request.has(FROM) || request.has(TO) || request.has(LAST_MS)) {
             arguments.remove(List.of("from", "to", "last_ms"));
         }
         arguments.setAll(request.arguments().deepCopy().<ObjectNode>without("id"));

@@ -1,66 +1,35 @@
 package io.synap.logs.query.search;
 
+import static io.synap.logs.descriptor.LogSearchDescriptors.BY;
+import static io.synap.logs.descriptor.LogSearchDescriptors.FIELD;
+import static io.synap.logs.descriptor.LogSearchDescriptors.GROUPS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.SEARCH_LIMIT;
+import static io.synap.logs.descriptor.LogSearchDescriptors.STEP_MS;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.logs.query.index.IndexSearch;
 import io.synap.logs.query.index.IndexStatus;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.query.index.SearchCriteria;
-import io.synap.logs.query.records.FilteredRecordScan;
-import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 
 /** Searches the records of a project, and counts them by time and by value. Thread-safe. */
 public final class SearchCommands {
-    private static final String PATH = LogCommand.PROJECT + "/search";
-    private static final String DESCRIPTION = " timed_out:boolean partial:boolean index:object patterns?:array";
-
-    static final LogCommand SEARCH = LogRecordQuery.declare(LogCommand.of(
-                    "logs.search",
-                    ProjectPermission.READ,
-                    "Finds records by time, fields, words or meaning, the newest first.")
-            .at("GET", PATH)
-            .takes(LogSearchQuery.ARGUMENTS + " count?:boolean row_cursors?:boolean"));
-    private static final LogCommand HISTOGRAM = FilteredRecordScan.declare(LogCommand.of(
-                    "logs.histogram",
-                    ProjectPermission.READ,
-                    "Counts the records that a search finds by steps of time.")
-            .at("GET", PATH + "/histogram")
-            .takes(LogSearchQuery.ARGUMENTS + " step_ms?:integer by?:string groups?:integer")
-            .answers("by:string step_ms:integer total:integer groups:array buckets:array" + DESCRIPTION));
-    private static final LogCommand VALUES = FilteredRecordScan.declare(LogCommand.of(
-                    "logs.top_values",
-                    ProjectPermission.READ,
-                    "Finds the most frequent values of a field among the records of a search.")
-            .at("GET", PATH + "/values")
-            .takes(LogSearchQuery.ARGUMENTS + " field:string limit?:integer")
-            .answers("field:string total:integer missing:integer distinct:integer values:array" + DESCRIPTION));
-    private static final LogCommand STATUS = LogCommand.of(
-                    "logs.index_status",
-                    ProjectPermission.READ,
-                    "Shows how much of a project the search index of this node has.")
-            .at("GET", PATH + "/index")
-            .takes("project:string")
-            .answers("state:string reason:any behind_batches:integer behind_ms:integer records:integer"
-                    + " node_bytes:integer rebuilt_ms?:integer rebuilt_reason?:string");
-
-    public static final List<LogCommand> COMMANDS = List.of(SEARCH, HISTOGRAM, VALUES, STATUS);
-
     /** Each has a count for each step. */
     private static final int HISTOGRAM_VALUES_MAX = 1000;
 
     private static final int VALUES_MAX = 50_000;
-    private static final int GROUPS_MAX = 50;
 
     private record ValueCount(String value, long count) {}
 
@@ -74,8 +43,16 @@ public final class SearchCommands {
         this.meaning = meaning;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(SEARCH, this::search, HISTOGRAM, this::histogram, VALUES, this::values, STATUS, this::status);
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                LogSearchDescriptors.SEARCH_COMMAND,
+                this::search,
+                LogSearchDescriptors.HISTOGRAM,
+                this::histogram,
+                LogSearchDescriptors.TOP_VALUES,
+                this::values,
+                LogSearchDescriptors.INDEX_STATUS,
+                this::status);
     }
 
     private LogSearchQuery question(ExtensionRequest request) {
@@ -95,9 +72,9 @@ public final class SearchCommands {
     }
 
     private ExtensionReply histogram(ExtensionRequest request) {
-        String by = request.text("by", "level");
-        int shown = (int) request.integer("groups", 10, 1, GROUPS_MAX);
-        long width = request.integer("step_ms", 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
+        String by = request.text(BY, "level");
+        int shown = (int) request.integer(GROUPS, 10);
+        long width = request.integer(STEP_MS, 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
         LogSearchQuery question = question(request);
         try (IndexSearch search = start(question.criteria())) {
             IndexSearch.Span span = search.span();
@@ -131,8 +108,8 @@ public final class SearchCommands {
     }
 
     private ExtensionReply values(ExtensionRequest request) {
-        String field = request.text("field");
-        int shown = (int) request.integer("limit", 10, 1, 1000);
+        String field = request.text(FIELD);
+        int shown = (int) request.integer(SEARCH_LIMIT, 10);
         LogSearchQuery question = question(request);
         try (IndexSearch search = start(question.criteria())) {
             List<FieldValueCounts.Group> all = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)

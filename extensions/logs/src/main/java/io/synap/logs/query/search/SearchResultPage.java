@@ -1,7 +1,12 @@
 package io.synap.logs.query.search;
 
+import static io.synap.extension.command.ExtensionFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
+import static io.synap.logs.descriptor.LogFields.COUNT;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
@@ -37,15 +42,15 @@ final class SearchResultPage {
 
     /** Checks the arguments. */
     SearchResultPage(ExtensionRequest request) {
-        if (!request.text("order_by", "time_ms").equals("time_ms")) {
+        if (!request.text(ORDER_BY, "time_ms").equals("time_ms")) {
             throw ExtensionRequest.invalid("a search can only be ordered by time_ms");
         }
         this.request = request;
         newestFirst = ListQuerySchema.isDescending(request, true);
-        counts = request.flag("count");
+        counts = request.flag(COUNT);
         limit = ListQuerySchema.limit(request);
         offset = ListQuerySchema.offset(request);
-        after = request.has("cursor") ? hit(request.text("cursor"), newestFirst) : null;
+        after = request.has(ExtensionFields.CURSOR) ? hit(request.text(ExtensionFields.CURSOR), newestFirst) : null;
     }
 
     private static SearchHit hit(String cursor, boolean newestFirst) {
@@ -72,8 +77,8 @@ final class SearchResultPage {
         }
         ExtensionReply.Value reply = ListQuerySchema.page(
                 request, records, search.isTimedOut() ? null : total, next == null ? null : cursor(next));
-        if (request.flag(ListQuerySchema.ROW_CURSORS)) {
-            ArrayNode cursors = reply.json().withArray("/metadata/" + ListQuerySchema.ROW_CURSORS);
+        if (request.flag(ROW_CURSORS)) {
+            ArrayNode cursors = reply.json().withArray("/metadata/" + ExtensionFields.ROW_CURSORS.name());
             hits.forEach(hit -> cursors.add(cursor(hit)));
         }
         var _ = question.describe(search, reply.json().withObjectProperty("metadata"));

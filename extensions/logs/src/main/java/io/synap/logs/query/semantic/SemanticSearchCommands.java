@@ -1,10 +1,13 @@
 package io.synap.logs.query.semantic;
 
+import static io.synap.logs.descriptor.PatternDescriptors.PATTERN_LIMIT;
+import static io.synap.logs.descriptor.PatternDescriptors.QUESTION;
+
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
+import io.synap.logs.descriptor.PatternDescriptors;
+import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -25,29 +28,19 @@ public final class SemanticSearchCommands {
     private record Answer(
             List<Row> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {}
 
-    private static final LogCommand FIND = LogCommand.of(
-                    "logs.find_patterns",
-                    ProjectPermission.READ,
-                    "Finds the patterns that answer a question, by their words and their meaning.")
-            .at("GET", LogCommand.PROJECT + "/pattern-search")
-            .takes("project:string question:string limit?:integer")
-            .answers("matches:array encoder:string patterns:integer patterns_without_vector:integer timed_out:boolean");
-
-    public static final List<LogCommand> COMMANDS = List.of(FIND);
-
     private final SemanticPatternSearch search;
 
     public SemanticSearchCommands(SemanticPatternSearch search) {
         this.search = search;
     }
 
-    public Map<LogCommand, ExtensionHandler> handlers() {
-        return Map.of(FIND, this::find);
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(PatternDescriptors.FIND_PATTERNS, this::find);
     }
 
     private ExtensionReply find(ExtensionRequest request) {
-        int limit = (int) request.integer("limit", 10, 1, SemanticPatternSearch.LIMIT_MAX);
-        SemanticPatternSearch.Result found = search.find(request.project(), request.text("question"), limit);
+        int limit = (int) request.integer(PATTERN_LIMIT, 10, 1, SemanticPatternSearch.LIMIT_MAX);
+        SemanticPatternSearch.Result found = search.find(request.project(), request.text(QUESTION), limit);
         List<Row> rows =
                 found.matches().stream().map(SemanticSearchCommands::row).toList();
         return ExtensionReply.of(

@@ -1,8 +1,6 @@
 package io.synap.logs.query.tail;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.LogCommand;
-import io.synap.extension.command.ProjectPermission;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
@@ -23,12 +21,6 @@ import java.util.function.Supplier;
 public final class LiveTailService implements AutoCloseable {
     /** Each holds an {@link TailEventBuffer}. */
     public static final int TAILS_MAX = 1000;
-
-    /** The filters on records, {@code from} and {@code cursor}, as {@link LogCommand#takes} has them. A tail has no pages. */
-    public static final String ARGUMENTS = LogRecordQuery.declare(
-                    LogCommand.of("", ProjectPermission.READ, "").takes("project:string"))
-            .takes()
-            .replaceAll("(project|limit|offset|order|order_by)\\??:\\w+ ", "");
 
     /** The decoded records that all tails together hold for their clients. */
     static final int HELD_BYTES_MAX = 16 << 20;

@@ -1,0 +1,221 @@
+package io.synap.alerting.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.NULL;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of alert rules. Immutable. */
+public final class AlertRuleDescriptors {
+    public static final Field TYPE = string(
+            "type", "The kind of the condition: pattern, rate, absence, anomaly, query, requests or performance.");
+    public static final Field PATTERN_ID = string(
+            "pattern_id",
+            "Only the records of this pattern. Without it, a rule of the type pattern fires for unseen patterns.");
+    public static final Field LEVEL = string("level", "Only records of at least this level.");
+    public static final Field FILTERS = map(
+            "filters",
+            STRING,
+            "Filters on records, as their list takes them; for requests on service, method and endpoint.");
+    public static final Field GROUP_BY =
+            array("group_by", STRING, "One alert for each combination of these fields, attributes or stream labels.");
+    public static final Field WINDOW_MS = integer("window_ms", "How far the condition looks back.");
+    public static final Field THRESHOLD = number(
+            "threshold",
+            "A rate fires above it; the other types compare each group with it. For the server's own figures, 0 stands"
+                    + " for the threshold in its settings.");
+    public static final Field SENSITIVITY = string("sensitivity", "For anomaly: low, medium or high.");
+    public static final Field QUERY = string("query", "For query: a metric query in LogQL.");
+    public static final Field OPERATOR = string("operator", "For query and requests: gt, gte, lt, lte, eq or ne.");
+    public static final Field METRIC = string(
+            "metric",
+            "For requests: error_rate, p50, p95, p99 or count. For performance: all, cpu, event_loop, memory, data,"
+                    + " disk, error_rate, regression or custom.NAME.");
+    public static final Field MIN_COUNT =
+            integer("min_count", "For requests: a group with fewer requests in the window does not fire.");
+    public static final Field DELAY_MS = integer("delay_ms", "For query: how long it waits for late lines.");
+    public static final Field INTERVAL_MS = integer("interval_ms", "The time between two evaluations.");
+    public static final Field FOR_MS = integer("for_ms", "How long the condition must hold before its alert fires.");
+    public static final Field COOLDOWN_MS =
+            integer("cooldown_ms", "The least time between two notifications that a group fires.");
+    public static final Field SEVERITY = string("severity", "For receivers and silences: info, warning or critical.");
+    public static final Field LABELS = map("labels", STRING, "Further labels for receivers and silences.");
+    public static final Field CHANNELS = array("channels", STRING, "The ids of the channels that are notified.");
+    public static final Field ENABLED = flag("enabled", "Whether it is evaluated.");
+    private static final Field STATE = string("state", "One of ok, pending, firing, failing and disabled.");
+    private static final Field FIRING = integer("firing", "The number of alerts that fire.");
+    private static final Field GROUPS_OMITTED =
+            integer("groups_omitted", "The series or anomalies that meet the condition and are above that limit.");
+    private static final Field LAST_ERROR = string("last_error", "Why the last evaluation has failed.");
+    static final Field RULE = string("rule", "The id of the rule.");
+    static final Field ALERT_SEVERITY = string("severity", "That of the rule.");
+    static final Field STATUS = string("status", "One of pending, firing and resolved.");
+    static final Field SUMMARY = string("summary", "Why the condition holds.");
+    static final Field EXAMPLE = string("example", "The start of a line, or a template; empty if there is none.");
+    private static final Field STARTED_MS = integer("started_ms", "Since when the condition holds.");
+    static final Field SUPPRESSED = string("suppressed", "Why nobody was notified: silence or cooldown.")
+            .orNull();
+
+    private static final FieldSchema RULE_SETTINGS = optional(
+            NAME,
+            PATTERN_ID,
+            LEVEL,
+            FILTERS,
+            GROUP_BY,
+            WINDOW_MS,
+            THRESHOLD,
+            SENSITIVITY,
+            QUERY,
+            OPERATOR,
+            METRIC,
+            MIN_COUNT,
+            DELAY_MS,
+            INTERVAL_MS,
+            FOR_MS,
+            COOLDOWN_MS,
+            SEVERITY,
+            LABELS,
+            CHANNELS,
+            ENABLED);
+    private static final FieldSchema ALERT_RULE_TYPE = type(
+            "AlertRule",
+            PROJECT,
+            ID,
+            TYPE,
+            RULE_SETTINGS,
+            CREATED_MS,
+            UPDATED_MS,
+            STATE,
+            FIRING,
+            integer("pending", "The number of alerts that wait for the end of for_ms."),
+            integer("groups_max", "The most groups that the rule keeps apart."),
+            GROUPS_OMITTED,
+            optional(
+                    integer("last_evaluation_ms", "The time of its last evaluation."),
+                    integer("evaluated_until_ms", "All lines that were received before this time are evaluated."),
+                    LAST_ERROR));
+    private static final FieldSchema ALERT_CHANGE_TYPE = type(
+            "AlertChange",
+            STATUS,
+            map("labels", STRING, "The labels of its group."),
+            number("value", "The number that was compared."),
+            SUMMARY,
+            EXAMPLE,
+            STARTED_MS,
+            SUPPRESSED);
+    static final FieldSchema ACTIVE_ALERT_TYPE = type("ActiveAlert", RULE, ALERT_SEVERITY, ALERT_CHANGE_TYPE);
+    private static final Field ALERTS =
+            array("alerts", ALERT_CHANGE_TYPE, "The alerts that have changed, or that would fire.");
+    private static final FieldSchema NOTIFICATION_DATA_TYPE = type(
+            "NotificationData",
+            PROJECT,
+            RULE,
+            NAME,
+            SEVERITY,
+            LABELS,
+            FIRING,
+            integer("resolved", "The number of alerts that are resolved."),
+            ALERTS,
+            integer("alerts_omitted", "How many further alerts have changed; the history has them."),
+            GROUPS_OMITTED);
+    static final FieldSchema NOTIFICATION_TYPE = type(
+            "Notification",
+            string("id", "The same for each channel and at each attempt."),
+            string("type", "One of alert.firing, alert.resolved and alert.test."),
+            string("timestamp", "The time of the evaluation, in ISO 8601."),
+            field("data", NOTIFICATION_DATA_TYPE, "The rule and its alerts."));
+
+    public static final CommandSpec CREATE_ALERT_RULE = onProject(
+                    CONFIGURE, "logs.create_alert_rule", "Creates an alert rule.")
+            .takes(PROJECT, ID, TYPE, RULE_SETTINGS)
+            .answers(ALERT_RULE_TYPE)
+            .at(post(PROJECT_PATH + "/alerts/rules").status(201));
+    public static final CommandSpec LIST_ALERT_RULES = onProject(
+                    READ, "logs.list_alert_rules", "Lists the alert rules of a project.")
+            .takes(
+                    PROJECT,
+                    filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, CREATED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", ALERT_RULE_TYPE, "The rules."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/alerts/rules"));
+    public static final CommandSpec GET_ALERT_RULE = onProject(
+                    READ, "logs.get_alert_rule", "Shows an alert rule with its state.")
+            .takes(PROJECT, ID)
+            .answers(ALERT_RULE_TYPE)
+            .at(get(PROJECT_PATH + "/alerts/rules/{id}"));
+    public static final CommandSpec UPDATE_ALERT_RULE = onProject(
+                    CONFIGURE, "logs.update_alert_rule", "Changes those settings of an alert rule that are given.")
+            .takes(PROJECT, ID, optional(TYPE), RULE_SETTINGS)
+            .answers(ALERT_RULE_TYPE)
+            .at(put(PROJECT_PATH + "/alerts/rules/{id}"));
+    public static final CommandSpec DELETE_ALERT_RULE = onProject(
+                    CONFIGURE, "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
+            .takes(PROJECT, ID)
+            .answers(ID, WAS_DELETED)
+            .at(delete(PROJECT_PATH + "/alerts/rules/{id}"));
+    public static final CommandSpec TRY_ALERT_RULE = onProject(
+                    READ, "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
+            .takes(PROJECT, optional(ID, TYPE), RULE_SETTINGS)
+            .answers(
+                    ALERTS,
+                    GROUPS_OMITTED,
+                    field("notification", anyOf(NOTIFICATION_TYPE, NULL), "What the channels would get."),
+                    CHANNELS,
+                    flag(
+                            "partial",
+                            "Whether records were left out, because the time was up or they are not processed yet."))
+            .at(post(PROJECT_PATH + "/alerts/dry-run"));
+    public static final CommandSpec LIST_ALERTS = onProject(
+                    READ, "logs.list_alerts", "Lists the alerts that are pending or firing.")
+            .takes(
+                    PROJECT,
+                    filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", ACTIVE_ALERT_TYPE, "The alerts."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/alerts"));
+
+    public static final List<CommandSpec> ALL = List.of(
+            CREATE_ALERT_RULE,
+            LIST_ALERT_RULES,
+            GET_ALERT_RULE,
+            UPDATE_ALERT_RULE,
+            DELETE_ALERT_RULE,
+            TRY_ALERT_RULE,
+            LIST_ALERTS);
+
+    private AlertRuleDescriptors() {}
+}

@@ -1,0 +1,196 @@
+package io.synap.alerting.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.ERROR_TEXT;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.net.URL;
+import java.util.List;
+
+/** The commands and fields of notification channels, silences and the alert history. Immutable. */
+public final class NotificationDescriptors {
+    public static final Field TYPE = string("type", "The kind of the channel: room, webhook or email.");
+    public static final Field ROOM = string("room", "For room: its name. The caller must be allowed to write to it.");
+    public static final Field URL = string("url", "For webhook: its address. Responses hide the path and the query.");
+    public static final Field TO = array("to", STRING, "For email: the recipients.");
+    public static final Field ATTEMPTS_MAX =
+            integer("attempts_max", "After so many failed attempts a notification is a dead letter.");
+    public static final Field BACKOFF_MS =
+            integer("backoff_ms", "The pause after the first failed attempt. It doubles up to 10 minutes.");
+    public static final Field MATCHERS = map(
+            "matchers",
+            STRING,
+            "An alert must have all these labels. The labels rule and severity are those of its rule.");
+    public static final Field STARTS_MS = integer("starts_ms", "When it starts; by default at once.");
+    public static final Field ENDS_MS = integer("ends_ms", "When it ends.");
+    public static final Field COMMENT = string("comment", "Why it exists.");
+    private static final Field STATE = string("state", "One of pending, active and ended.");
+    private static final Field TIME_MS = integer("time_ms", "The time of the change.");
+    private static final Field NOTIFICATION = string("notification", "The id of the notification that had this change.")
+            .orNull();
+    private static final Field MESSAGE_ID = string("message_id", "Its id in the queue of the channel.");
+    private static final Field REASON =
+            string("reason", "One of max_deliveries, rejected (by the settings) and max_length (the queue was full).");
+    private static final Field DIED_MS = integer("died_ms", "When it became a dead letter.");
+    public static final Field SECRET =
+            string("secret", "For webhook: whsec_ and a key in Base64. The server shows one that it has made, once.");
+    private static final Field NOTIFICATION_ID =
+            string("id", "In the path the id of the channel; in the response that of the notification.");
+    public static final Field MESSAGE_IDS = array("message_ids", STRING, "Only these dead letters.");
+    public static final Field DURATION_MS = integer("duration_ms", "How long it lasts, instead of ends_ms.");
+
+    private static final FieldSchema ALERT_CHANNEL_TYPE = type(
+            "AlertChannel",
+            PROJECT,
+            ID,
+            TYPE,
+            optional(ROOM, URL, TO),
+            ATTEMPTS_MAX,
+            BACKOFF_MS,
+            CREATED_MS,
+            integer("waiting", "The notifications in its queue."),
+            integer("dead_letters", "The notifications that it has given up."),
+            integer("dead_letters_dropped", "The dead letters that were removed because there were too many."),
+            optional(
+                    integer("last_attempt_ms", "When the last attempt of this server has ended."),
+                    string("last_error", "Why that attempt has failed.")));
+    private static final FieldSchema ALERT_SILENCE_TYPE =
+            type("AlertSilence", PROJECT, ID, MATCHERS, STARTS_MS, ENDS_MS, COMMENT, STATE);
+    private static final FieldSchema ALERT_EVENT_TYPE =
+            type("AlertEvent", ID, TIME_MS, AlertRuleDescriptors.ACTIVE_ALERT_TYPE, NOTIFICATION);
+    private static final FieldSchema DEAD_NOTIFICATION_TYPE = type(
+            "DeadNotification",
+            MESSAGE_ID,
+            REASON,
+            string("error", "Why its last attempt has failed."),
+            integer("attempts", "The number of attempts."),
+            DIED_MS,
+            optional(field("notification", AlertRuleDescriptors.NOTIFICATION_TYPE, "What was to be sent.")));
+    private static final FieldSchema CHANNEL_SETTINGS = optional(ROOM, URL, SECRET, TO, ATTEMPTS_MAX, BACKOFF_MS);
+
+    public static final CommandSpec CREATE_CHANNEL = onProject(
+                    CONFIGURE, "logs.create_channel", "Creates a channel for the notifications of alerts.")
+            .takes(PROJECT, ID, TYPE, CHANNEL_SETTINGS)
+            .answers(ALERT_CHANNEL_TYPE, optional(SECRET))
+            .at(post(PROJECT_PATH + "/alerts/channels").status(201));
+    public static final CommandSpec LIST_CHANNELS = onProject(
+                    READ, "logs.list_channels", "Lists the channels of a project.")
+            .takes(PROJECT, filters(ID, TYPE, CREATED_MS), LIST_OPTIONS, FILTER_OPERATORS)
+            .answers(array("data", ALERT_CHANNEL_TYPE, "The channels."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/alerts/channels"));
+    public static final CommandSpec GET_CHANNEL = onProject(
+                    READ, "logs.get_channel", "Shows a channel with the state of its queue.")
+            .takes(PROJECT, ID)
+            .answers(ALERT_CHANNEL_TYPE)
+            .at(get(PROJECT_PATH + "/alerts/channels/{id}"));
+    public static final CommandSpec UPDATE_CHANNEL = onProject(
+                    CONFIGURE, "logs.update_channel", "Changes those settings of a channel that are given.")
+            .takes(PROJECT, ID, CHANNEL_SETTINGS)
+            .answers(ALERT_CHANNEL_TYPE)
+            .at(put(PROJECT_PATH + "/alerts/channels/{id}"));
+    public static final CommandSpec DELETE_CHANNEL = onProject(
+                    CONFIGURE, "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
+            .takes(PROJECT, ID)
+            .answers(ID, WAS_DELETED)
+            .at(delete(PROJECT_PATH + "/alerts/channels/{id}"));
+    public static final CommandSpec TEST_CHANNEL = onProject(
+                    CONFIGURE, "logs.test_channel", "Sends a notification to a channel, with one attempt.")
+            .takes(PROJECT, NOTIFICATION_ID)
+            .answers(
+                    NOTIFICATION_ID,
+                    string("status", "How the attempt has ended within 2 seconds.")
+                            .oneOf("delivered", "failed", "waiting"),
+                    optional(string("error", "Why it has failed.")))
+            .at(post(PROJECT_PATH + "/alerts/channels/{id}/test"));
+    public static final CommandSpec LIST_DEAD_NOTIFICATIONS = onProject(
+                    READ, "logs.list_dead_notifications", "Lists what a channel has not delivered.")
+            .takes(PROJECT, ID, filters(MESSAGE_ID, REASON, ERROR_TEXT, DIED_MS), LIST_OPTIONS, FILTER_OPERATORS)
+            .answers(array("data", DEAD_NOTIFICATION_TYPE, "The dead letters."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+    public static final CommandSpec REDRIVE_NOTIFICATIONS = onProject(
+                    CONFIGURE, "logs.redrive_notifications", "Sends the dead letters of a channel again.")
+            .takes(PROJECT, ID, optional(MESSAGE_IDS))
+            .answers(ENTRY_COUNT)
+            .at(post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
+    public static final CommandSpec PURGE_DEAD_NOTIFICATIONS = onProject(
+                    CONFIGURE, "logs.purge_dead_notifications", "Deletes the dead letters of a channel.")
+            .takes(PROJECT, ID)
+            .answers(ENTRY_COUNT)
+            .at(delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+    public static final CommandSpec CREATE_SILENCE = onProject(
+                    CONFIGURE, "logs.create_silence", "Holds back the notifications of some alerts for a time.")
+            .takes(PROJECT, optional(ID, MATCHERS, STARTS_MS, ENDS_MS, DURATION_MS, COMMENT))
+            .answers(ALERT_SILENCE_TYPE)
+            .at(post(PROJECT_PATH + "/alerts/silences").status(201));
+    public static final CommandSpec LIST_SILENCES = onProject(
+                    READ, "logs.list_silences", "Lists the silences of a project.")
+            .takes(PROJECT, filters(ID, STATE, COMMENT, STARTS_MS, ENDS_MS), LIST_OPTIONS, FILTER_OPERATORS)
+            .answers(array("data", ALERT_SILENCE_TYPE, "The silences."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/alerts/silences"));
+    public static final CommandSpec DELETE_SILENCE = onProject(CONFIGURE, "logs.delete_silence", "Deletes a silence.")
+            .takes(PROJECT, ID)
+            .answers(ID, WAS_DELETED)
+            .at(delete(PROJECT_PATH + "/alerts/silences/{id}"));
+    public static final CommandSpec ALERT_HISTORY = onProject(
+                    READ, "logs.alert_history", "Lists when alerts have fired and were resolved.")
+            .takes(
+                    PROJECT,
+                    filters(
+                            ID,
+                            TIME_MS,
+                            AlertRuleDescriptors.RULE,
+                            AlertRuleDescriptors.ALERT_SEVERITY,
+                            AlertRuleDescriptors.STATUS,
+                            AlertRuleDescriptors.SUMMARY,
+                            AlertRuleDescriptors.EXAMPLE,
+                            AlertRuleDescriptors.SUPPRESSED,
+                            NOTIFICATION),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", ALERT_EVENT_TYPE, "The changes, the latest first."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/alerts/history"));
+
+    public static final List<CommandSpec> ALL = List.of(
+            CREATE_CHANNEL,
+            LIST_CHANNELS,
+            GET_CHANNEL,
+            UPDATE_CHANNEL,
+            DELETE_CHANNEL,
+            TEST_CHANNEL,
+            LIST_DEAD_NOTIFICATIONS,
+            REDRIVE_NOTIFICATIONS,
+            PURGE_DEAD_NOTIFICATIONS,
+            CREATE_SILENCE,
+            LIST_SILENCES,
+            DELETE_SILENCE,
+            ALERT_HISTORY);
+
+    private NotificationDescriptors() {}
+}

@@ -1,0 +1,295 @@
+package io.synap.monitoring.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.CommandTrait.SLOW;
+import static io.synap.protocol.command.CommandTrait.WAITS;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Permission.WRITE;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.PermissionDomain;
+import java.util.List;
+
+/** The commands and fields of request snapshots and their replay. Immutable. */
+public final class ReplayDescriptors {
+    public static final Field ID = string("id", "The id of the snapshot.");
+    private static final Field REPLAY_METHOD = string("method", "The method of the request.");
+    private static final Field SERVICE =
+            string("service", "As in the record of the request.").orNull();
+    private static final Field REQUEST_ID =
+            string("request_id", "As in the record of the request.").orNull();
+    private static final Field CORRELATION_ID =
+            string("correlation_id", "As in the record of the request.").orNull();
+    private static final Field CAUSATION_ID =
+            string("causation_id", "As in the record of the request.").orNull();
+    private static final Field TRACE_ID =
+            string("trace_id", "As in the record of the request.").orNull();
+    private static final Field SPAN_ID =
+            string("span_id", "As in the record of the request.").orNull();
+    private static final Field PARENT_SPAN_ID =
+            string("parent_span_id", "As in the record of the request.").orNull();
+    private static final Field USER =
+            string("user", "As in the record of the request.").orNull();
+    private static final Field VERSION =
+            string("version", "As in the record of the request.").orNull();
+    private static final Field STAGE =
+            string("stage", "As in the record of the request.").orNull();
+    private static final Field IP =
+            string("ip", "As in the record of the request.").orNull();
+    private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is cut.");
+    public static final Field METHOD = string("method", "Such as POST or POST,PUT; empty for all.");
+    public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
+    public static final Field STATUS =
+            field("status", anyOf(STRING, INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
+    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "Only requests that took at least so long.");
+    public static final Field SAMPLE =
+            number("sample", "The share of the matching requests that is kept, from 0 to 1. The default is 1.");
+    public static final Field QUERY = any("query", "Only snapshots with this value.");
+    public static final Field BODY = any("body", "Only snapshots with this value.");
+    public static final Field PATH = any("path", "Only snapshots with this value.");
+    public static final Field ORDER_BY = string("order_by", "The field by which the snapshots are ordered.");
+    public static final Field TARGET = string(
+            "target",
+            "A base URL whose host is in replay.allowed_hosts. That of a project is the default of its replays; empty"
+                    + " for none.");
+    public static final Field HEADERS = map("headers", ANY, "Sets headers, and removes those that are null.");
+    public static final Field BODY_ENCODING =
+            string("body_encoding", "How a body that is a string is written.").oneOf("text", "base64");
+    public static final Field REDACTED = string(
+                    "redacted",
+                    "What to do with placeholders. The default is refuse; omit leaves out headers and parameters.")
+            .oneOf("refuse", "omit", "send");
+    public static final Field IGNORE =
+            array("ignore", STRING, "Up to 50 paths in JSON that are not compared, such as /items/*/updated_at.");
+
+    private static final FieldSchema SNAPSHOT_HEADER = FieldSchema.of(
+            ID,
+            PROJECT,
+            RequestRecordDescriptors.TIME_MS,
+            REPLAY_METHOD,
+            string("endpoint", "The template of its route."),
+            RequestRecordDescriptors.REQUEST_OUTCOME);
+    private static final FieldSchema REQUEST_SNAPSHOT_TYPE = type(
+            "RequestSnapshot",
+            SNAPSHOT_HEADER,
+            SERVICE,
+            REQUEST_ID,
+            CORRELATION_ID,
+            CAUSATION_ID,
+            TRACE_ID,
+            SPAN_ID,
+            PARENT_SPAN_ID,
+            USER,
+            VERSION,
+            STAGE,
+            IP,
+            RequestRecordDescriptors.GEO,
+            TRUNCATED);
+    private static final FieldSchema RESPONSE_DIFFERENCE_TYPE = type(
+            "ResponseDifference",
+            string("path", "A JSON pointer."),
+            optional(
+                    string("recorded", "The type, or for a changed value the start of its JSON; null if it is absent.")
+                            .orNull(),
+                    string("replayed", "The type, or for a changed value the start of its JSON; null if it is absent.")
+                            .orNull()));
+    private static final FieldSchema RESPONSE_COMPARISON_TYPE = type(
+            "ResponseComparison",
+            flag(
+                    "same_structure",
+                    "Whether the status, the media type, and the paths in JSON with their types are the same. False if"
+                            + " a body is cut."),
+            flag("same_values", "Whether the bodies were compared, and no value has changed."),
+            map("status", INTEGER, "The status, as recorded and as replayed."),
+            map("content_type", STRING, "The media type, as recorded and as replayed."),
+            array(
+                    "added",
+                    RESPONSE_DIFFERENCE_TYPE,
+                    "Paths that only one response has. A star stands for the elements of an array."),
+            array(
+                    "removed",
+                    RESPONSE_DIFFERENCE_TYPE,
+                    "Paths that only one response has. A star stands for the elements of an array."),
+            array("type_changed", RESPONSE_DIFFERENCE_TYPE, "Paths with another type."),
+            array("changed", RESPONSE_DIFFERENCE_TYPE, "Values that differ."),
+            string("compared_as", "How the bodies were compared; truncated and binary ones are not.")
+                    .oneOf("json", "text", "truncated", "binary"),
+            integer("differences_omitted", "The differences beyond the first 100 of each list."));
+    private static final FieldSchema SNAPSHOT_RULE_TYPE =
+            type("SnapshotRule", optional(METHOD, REPLAY_PATH, STATUS, DURATION_MS_MIN, SAMPLE));
+    private static final FieldSchema SNAPSHOT_STATISTICS_TYPE = type(
+            "SnapshotStatistics",
+            integer("snapshots", "The number of snapshots that are kept."),
+            integer("bytes", "Their size."),
+            integer("stored", "Captures that have become snapshots."),
+            integer("skipped", "Captures that no rule has chosen, and those of replays."),
+            integer("dropped", "Captures beyond replay.snapshots_per_second."),
+            integer("failed", "Captures that could not be stored."),
+            string("last_error", "Why the last of those has failed.").orNull());
+    private static final FieldSchema RESPONSE = FieldSchema.of(
+            map("response_headers", STRING, "With names in lower case."),
+            string("response_body", "The body as text, decompressed."),
+            flag("response_body_truncated", "Whether the real body was longer."),
+            flag("response_body_binary", "Whether the body is left out, because it is no text."),
+            array(
+                    "redacted",
+                    STRING,
+                    "The places that have placeholders, such as /headers/cookie or /body/user/password."));
+    public static final Field RULES = array(
+            "rules",
+            SNAPSHOT_RULE_TYPE,
+            "Up to 50. The first that matches a request decides; without rules, all captures are kept.");
+    private static final Field STATISTICS = field(
+            "statistics",
+            SNAPSHOT_STATISTICS_TYPE,
+            "What the project keeps, and what has become of its captures since the start of the server.");
+
+    public static final CommandSpec LIST = command(
+                    READ, "replay.list", "Lists the snapshots of requests, the newest first.")
+            .takes(
+                    optional(
+                            PROJECT,
+                            any("id", "Only snapshots with this value."),
+                            any("time_ms", "Only snapshots with this value."),
+                            any("duration_ms", "Only snapshots with this value."),
+                            any("truncated", "Only snapshots with this value."),
+                            QUERY,
+                            BODY,
+                            any("response_body", "Only snapshots with this value."),
+                            any("status", "Only snapshots with this value."),
+                            any("request_bytes", "Only snapshots with this value."),
+                            any("response_bytes", "Only snapshots with this value."),
+                            any("method", "Only snapshots with this value."),
+                            any("endpoint", "Only snapshots with this value."),
+                            PATH,
+                            any("service", "Only snapshots with this value."),
+                            any("request_id", "Only snapshots with this value."),
+                            any("correlation_id", "Only snapshots with this value."),
+                            any("trace_id", "Only snapshots with this value."),
+                            any("user", "Only snapshots with this value."),
+                            any("version", "Only snapshots with this value."),
+                            any("stage", "Only snapshots with this value."),
+                            any("ip", "Only snapshots with this value."),
+                            any("country", "Only snapshots with this value."),
+                            any("region", "Only snapshots with this value."),
+                            any("city", "Only snapshots with this value."),
+                            string(
+                                            "search",
+                                            "Only snapshots that contain all these words, also in their query and"
+                                                    + " their bodies.")
+                                    .range(0, 256),
+                            ORDER_BY,
+                            ORDER,
+                            RequestRecordDescriptors.LIMIT,
+                            integer("offset", "The number of snapshots to skip.")
+                                    .range(0, 10_000),
+                            CURSOR),
+                    FILTER_OPERATORS)
+            .answers(
+                    array("data", REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."), ERROR, METADATA)
+            .at(get("/api/v1/replay"));
+    public static final CommandSpec GET = command(READ, "replay.get", "Shows a snapshot with its headers and bodies.")
+            .takes(ID)
+            .answers(
+                    SNAPSHOT_HEADER,
+                    optional(
+                            SERVICE,
+                            REQUEST_ID,
+                            CORRELATION_ID,
+                            CAUSATION_ID,
+                            TRACE_ID,
+                            SPAN_ID,
+                            PARENT_SPAN_ID,
+                            USER,
+                            VERSION,
+                            STAGE,
+                            IP),
+                    RequestRecordDescriptors.GEO,
+                    TRUNCATED,
+                    string("query", "The query, without the question mark."),
+                    map("headers", STRING, "With names in lower case."),
+                    string("body", "The body as text, decompressed."),
+                    flag("body_truncated", "Whether the real body was longer."),
+                    flag("body_binary", "Whether the body is left out, because it is no text."),
+                    RESPONSE)
+            .at(get("/api/v1/replay/{id}"));
+    public static final CommandSpec DELETE = command(CONFIGURE, "replay.delete", "Removes a snapshot.")
+            .takes(ID, optional(flag("hard", "Has no effect: a snapshot is always removed.")))
+            .answers(ID, WAS_DELETED)
+            .at(delete("/api/v1/replay/{id}"));
+    public static final CommandSpec SEND = command(
+                    WRITE, "replay.send", "Sends a snapshot to a target, and compares the responses.")
+            .on(PermissionDomain.REPLAY)
+            .with(SLOW, WAITS)
+            .takes(
+                    ID,
+                    optional(
+                            TARGET,
+                            string("path", "Replaces the path."),
+                            any(
+                                    "query",
+                                    "A text replaces the query. An object sets parameters, and removes those that are"
+                                            + " null."),
+                            HEADERS,
+                            any("body", "Replaces the body: a text, or JSON."),
+                            BODY_ENCODING,
+                            REDACTED,
+                            IGNORE))
+            .answers(
+                    ID,
+                    REPLAY_METHOD,
+                    string("url", "Where the request was sent, redacted."),
+                    RequestRecordDescriptors.STATUS,
+                    RequestRecordDescriptors.DURATION_MS,
+                    RESPONSE,
+                    array(
+                            "omitted",
+                            STRING,
+                            "The headers and parameters that were left out because of their placeholders."),
+                    field("comparison", RESPONSE_COMPARISON_TYPE, "How the response differs from the recorded one."))
+            .at(post("/api/v1/replay/{id}/replay"));
+    public static final CommandSpec GET_SETTINGS = onProject(
+                    READ, "replay.get_settings", "Shows which snapshots a project keeps, and their counts.")
+            .takes(PROJECT)
+            .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
+            .at(get(PROJECT_PATH + "/replay"));
+    public static final CommandSpec CONFIGURE_COMMAND = onProject(
+                    CONFIGURE, "replay.configure", "Changes those settings of a project's snapshots that are given.")
+            .takes(PROJECT, optional(RULES, TARGET, IGNORE))
+            .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
+            .at(put(PROJECT_PATH + "/replay"));
+
+    public static final List<CommandSpec> ALL = List.of(LIST, GET, DELETE, SEND, GET_SETTINGS, CONFIGURE_COMMAND);
+
+    private ReplayDescriptors() {}
+}

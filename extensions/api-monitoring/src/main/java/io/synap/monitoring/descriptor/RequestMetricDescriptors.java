@@ -1,0 +1,212 @@
+package io.synap.monitoring.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.OFFSET;
+import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.PAGE_POSITION;
+import static io.synap.logs.descriptor.LogFields.SEARCH;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.get;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of request metrics. Immutable. */
+public final class RequestMetricDescriptors {
+    private static final Field WINDOW_START = string("windowStart", "The start of the window.");
+    private static final Field WINDOW_END = string("windowEnd", "The end of the window, which is not part of it.");
+    public static final Field ENDPOINT = string(
+                    "endpoint", "The template of the route; (other) for the endpoints beyond the limit.")
+            .orNull();
+    private static final Field TRAFFIC_COUNT = integer("trafficCount", "The number of requests.");
+    private static final Field ERROR_COUNT = integer("errorCount", "Requests with a status of 500 or more.");
+    private static final Field CLIENT_ERROR_COUNT =
+            integer("clientErrorCount", "Requests with a status from 400 to 499.");
+    private static final Field REQUEST_SIZE = integer("requestSize", "The bytes of all requests.");
+    private static final Field RESPONSE_SIZE = integer("responseSize", "The bytes of all responses.");
+    private static final Field ERROR_RATE =
+            number("errorRate", "The share of errorCount, from 0 to 1.").orNull();
+    private static final Field P50LATENCY = number(
+                    "p50Latency", "A percentile of the durations in milliseconds, within 1 %.")
+            .orNull();
+    private static final Field P95LATENCY = number(
+                    "p95Latency", "A percentile of the durations in milliseconds, within 1 %.")
+            .orNull();
+    private static final Field P99LATENCY = number(
+                    "p99Latency", "A percentile of the durations in milliseconds, within 1 %.")
+            .orNull();
+    private static final Field AVG_LATENCY =
+            number("avgLatency", "The mean duration in milliseconds.").orNull();
+    private static final Field MAX_LATENCY =
+            number("maxLatency", "The longest duration in milliseconds.").orNull();
+    private static final Field APDEX = number(
+                    "apdex",
+                    "The share of the requests up to 200 ms, and half the share of the further ones up to 500 ms.")
+            .orNull();
+    private static final Field QUALITY_SCORE = number(
+                    "qualityScore", "100 times apdex times the share of the requests without an error.")
+            .orNull();
+    private static final Field COUNTRY = string("country", "The code of ISO 3166-1; null if it is not known.")
+            .orNull();
+    private static final Field PARTIAL = flag("partial", "Whether a limit or the retention has left windows out.");
+    private static final Field METRIC_START_DATE = string("startDate", "The start of the range that was read.");
+    private static final Field METRIC_END_DATE = string("endDate", "The end of the range that was read.");
+    private static final Field METHOD = string("method", "The HTTP method; null for the endpoints beyond the limit.")
+            .orNull();
+    private static final Field FOLDED = integer("folded", "Records that are counted in windows.");
+    private static final Field LATE = integer("late", "Records that were received after the grace time.");
+    private static final Field FUTURE =
+            integer("future", "Records whose time was more than a minute after their receipt.");
+    private static final Field LOST_BATCHES =
+            integer("lost_batches", "Batches of records that were removed before they were read, or that are damaged.");
+    private static final Field LAG_MS =
+            integer("lag_ms", "For how long the oldest record that is not folded has waited.");
+    private static final Field METRIC_PROJECT =
+            string("project", "Only this project; by default all that the caller may read.");
+    public static final Field START_DATE =
+            any("startDate", "The start of the range: milliseconds, a date, or a time such as 2026-01-31T12:00:00Z.");
+    public static final Field END_DATE = any("endDate", "The end of the range, in the same forms.");
+    public static final Field WINDOW_SIZE =
+            any("windowSize", "The length of a window: seconds, or a number with s, m, h or d.");
+
+    private static final FieldSchema METRIC_SUMS_TYPE = type(
+            "MetricSums",
+            WINDOW_START,
+            WINDOW_END,
+            ENDPOINT,
+            TRAFFIC_COUNT,
+            ERROR_COUNT,
+            CLIENT_ERROR_COUNT,
+            REQUEST_SIZE,
+            RESPONSE_SIZE,
+            ERROR_RATE,
+            P50LATENCY,
+            P95LATENCY,
+            P99LATENCY,
+            AVG_LATENCY,
+            MAX_LATENCY,
+            APDEX,
+            QUALITY_SCORE);
+    private static final FieldSchema COUNTRY_TRAFFIC_TYPE =
+            type("CountryTraffic", COUNTRY, TRAFFIC_COUNT, number("share", "Its share of all requests, from 0 to 1."));
+    private static final FieldSchema METRIC_PAGE_TYPE =
+            type("MetricPage", PAGE_POSITION, PARTIAL, optional(METRIC_START_DATE, METRIC_END_DATE));
+    private static final FieldSchema METRIC_RANGE_TYPE = type(
+            "MetricRange",
+            METRIC_START_DATE,
+            METRIC_END_DATE,
+            PARTIAL,
+            integer("windowSize", "The length of a window in seconds."),
+            string("level", "The coarsest windows that were read: minute, hour or day."));
+    private static final FieldSchema METRIC_WINDOW_TYPE =
+            type("MetricWindow", PROJECT, RequestRecordDescriptors.SERVICE, METHOD, METRIC_SUMS_TYPE);
+    private static final FieldSchema WINDOW_STATUS_TYPE =
+            type("WindowStatus", PROJECT, FOLDED, LATE, FUTURE, LOST_BATCHES, LAG_MS);
+    private static final FieldSchema ENDPOINT_FILTERS = filters(RequestRecordDescriptors.SERVICE, METHOD, ENDPOINT);
+    private static final FieldSchema METRIC_FILTERS = FieldSchema.of(
+            filters(string("id", "The start of the window and the series; it orders rows that are otherwise equal.")),
+            ENDPOINT_FILTERS,
+            filters(
+                    TRAFFIC_COUNT,
+                    ERROR_COUNT,
+                    CLIENT_ERROR_COUNT,
+                    REQUEST_SIZE,
+                    RESPONSE_SIZE,
+                    ERROR_RATE,
+                    P50LATENCY,
+                    P95LATENCY,
+                    P99LATENCY,
+                    AVG_LATENCY,
+                    MAX_LATENCY,
+                    APDEX,
+                    QUALITY_SCORE));
+    private static final FieldSchema METRIC_LIST_OPTIONS = optional(
+            SEARCH,
+            ORDER_BY,
+            ORDER,
+            integer("limit", "The most items of a page.").range(1, 1000),
+            OFFSET,
+            CURSOR);
+    private static final Field DATA = array("data", METRIC_WINDOW_TYPE, "The figures of each endpoint.");
+    private static final Field METRIC_METADATA = field("metadata", METRIC_PAGE_TYPE, "The position of this page.");
+    public static final FieldSchema WINDOW_QUERY = FieldSchema.of(
+                    optional(METRIC_PROJECT), ENDPOINT_FILTERS, optional(SEARCH))
+            .withFilters();
+
+    public static final CommandSpec LIST_METRICS = command(
+                    READ, "monitor.list_metrics", "Lists the windows of each endpoint, the newest first.")
+            .takes(
+                    optional(METRIC_PROJECT, START_DATE, END_DATE, WINDOW_SIZE),
+                    METRIC_FILTERS,
+                    filters(WINDOW_START, WINDOW_END),
+                    METRIC_LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(DATA, ERROR, METRIC_METADATA)
+            .at(get("/api/v1/monitor/metrics"));
+    public static final CommandSpec GET_AGGREGATE = command(
+                    READ, "monitor.get_aggregate", "Adds up the requests of a range, as a series and in total.")
+            .takes(
+                    optional(METRIC_PROJECT, START_DATE, END_DATE, WINDOW_SIZE),
+                    ENDPOINT_FILTERS,
+                    optional(SEARCH),
+                    FILTER_OPERATORS)
+            .answers(
+                    array("data", METRIC_SUMS_TYPE, "The windows of the range, the oldest first."),
+                    field("total", METRIC_SUMS_TYPE, "The whole range."),
+                    ERROR,
+                    field("metadata", METRIC_RANGE_TYPE, "What was read."))
+            .at(get("/api/v1/monitor/metrics/aggregate"));
+    public static final CommandSpec LIST_ENDPOINTS = command(
+                    READ, "monitor.list_endpoints", "Lists the endpoints of a range, the busiest first.")
+            .takes(
+                    optional(METRIC_PROJECT, START_DATE, END_DATE),
+                    METRIC_FILTERS,
+                    METRIC_LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(DATA, ERROR, METRIC_METADATA)
+            .at(get("/api/v1/monitor/endpoints"));
+    public static final CommandSpec LIST_COUNTRIES = command(
+                    READ, "monitor.list_countries", "Lists the countries of a range, the busiest first.")
+            .takes(
+                    optional(METRIC_PROJECT, START_DATE, END_DATE),
+                    ENDPOINT_FILTERS,
+                    filters(COUNTRY, TRAFFIC_COUNT),
+                    METRIC_LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", COUNTRY_TRAFFIC_TYPE, "The countries."), ERROR, METRIC_METADATA)
+            .at(get("/api/v1/monitor/countries"));
+    public static final CommandSpec LIST_STATUS = command(
+                    READ, "monitor.list_status", "Lists how many records of each project are in its windows.")
+            .takes(
+                    optional(METRIC_PROJECT),
+                    filters(FOLDED, LATE, FUTURE, LOST_BATCHES, LAG_MS),
+                    METRIC_LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", WINDOW_STATUS_TYPE, "The projects."), ERROR, METADATA)
+            .at(get("/api/v1/monitor/metrics/status"));
+    public static final CommandSpec SUBSCRIBE =
+            command(READ, "monitor.subscribe", "Subscribes to the windows of requests.");
+
+    public static final List<CommandSpec> ALL =
+            List.of(LIST_METRICS, GET_AGGREGATE, LIST_ENDPOINTS, LIST_COUNTRIES, LIST_STATUS, SUBSCRIBE);
+
+    private RequestMetricDescriptors() {}
+}

@@ -1,0 +1,143 @@
+package io.synap.monitoring.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.inBothScopes;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.COUNT;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.ERRORS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Permission.WRITE;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
+import java.util.List;
+
+/** The commands and fields of request records. Immutable. */
+public final class RequestRecordDescriptors {
+    static final Field TIME_MS = integer("time_ms", "When the request started.");
+    static final Field STATUS = integer("status", "The status of the response.");
+    static final Field DURATION_MS = number("duration_ms", "The time until the response had ended.");
+    static final Field SERVICE =
+            string("service", "The service that has answered.").orNull();
+    public static final Field FROM =
+            string("from", "Only requests from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.");
+    public static final Field TO = string("to", "Only requests before this time.");
+    static final Field LIMIT = integer("limit", "The most items of a page. The server can return fewer.")
+            .atLeast(1);
+
+    private static final FieldSchema REQUEST_PLACE_TYPE = type(
+            "RequestPlace",
+            string("country", "Two letters of ISO 3166-1.").orNull(),
+            string("region", "As the source names it.").orNull(),
+            string("city", "As the source names it.").orNull(),
+            number("lat", "In degrees.").orNull(),
+            number("lon", "In degrees.").orNull(),
+            string("source", "What has told the place.").oneOf("platform", "header", "ip", "none"));
+    static final FieldSchema REQUEST_OUTCOME = FieldSchema.of(
+            string("path", "Its path, without the query."),
+            STATUS,
+            DURATION_MS,
+            integer("request_bytes", "The size of the body; 0 if it is not known."),
+            integer("response_bytes", "The size of the body; 0 if it is not known."));
+    static final Field GEO = field("geo", REQUEST_PLACE_TYPE, "Where the client is.");
+    private static final FieldSchema REQUEST_RECORD_TYPE = type(
+            "RequestRecord",
+            PROJECT,
+            TIME_MS,
+            string("method", "Its method."),
+            string("endpoint", "The template of its route, or its path with :id for each id."),
+            REQUEST_OUTCOME,
+            SERVICE,
+            string("id", "The id of the request.").orNull(),
+            string("correlation_id", "The id that related requests, events and messages share.")
+                    .orNull(),
+            string("causation_id", "The id of what has caused the request.").orNull(),
+            string("trace_id", "As in OpenTelemetry.").orNull(),
+            string("span_id", "As in OpenTelemetry.").orNull(),
+            string("parent_span_id", "As in OpenTelemetry.").orNull(),
+            string("user", "The user that sent the request.").orNull(),
+            string("version", "The version of the service.").orNull(),
+            string("stage", "Where the service runs, such as production.").orNull(),
+            string("ip", "The address of the client.").orNull(),
+            GEO);
+
+    public static final CommandSpec PUSH = onProject(
+                    WRITE, "monitor.push", "Adds records of HTTP requests to a project.")
+            .unnamed()
+            .takes(PROJECT)
+            .answers(
+                    integer("accepted", "The number of records that are stored."),
+                    integer("rejected", "The number of records that are invalid."),
+                    ERRORS)
+            .at(post(PROJECT_PATH + "/requests").body(Route.Body.BYTES));
+    public static final CommandSpec OTLP = inBothScopes(
+            command(WRITE, "monitor.otlp", "Adds the spans of HTTP servers to a project, with OTLP/HTTP.")
+                    .unnamed()
+                    .takes(optional(PROJECT)),
+            post("/v1/traces")
+                    .body(Route.Body.BYTES)
+                    .answersAs("application/json", "application/x-protobuf", "text/plain"),
+            "/otlp/v1/traces");
+    public static final CommandSpec LIST_REQUESTS = command(
+                    READ, "monitor.list_requests", "Lists the records of requests, the newest first.")
+            .takes(
+                    optional(PROJECT),
+                    filters(FROM, TO),
+                    optional(
+                            COUNT,
+                            any("time_ms", "Only records with this value."),
+                            any("method", "Only records with this value."),
+                            any("endpoint", "Only records with this value."),
+                            any("path", "Only records with this value."),
+                            any("status", "Only records with this value."),
+                            any("duration_ms", "Only records with this value."),
+                            any("request_bytes", "Only records with this value."),
+                            any("response_bytes", "Only records with this value."),
+                            any("service", "Only records with this value."),
+                            any("id", "Only records with this value."),
+                            any("correlation_id", "Only records with this value."),
+                            any("causation_id", "Only records with this value."),
+                            any("trace_id", "Only records with this value."),
+                            any("span_id", "Only records with this value."),
+                            any("user", "Only records with this value."),
+                            any("version", "Only records with this value."),
+                            any("stage", "Only records with this value."),
+                            any("ip", "Only records with this value."),
+                            any("country", "Only records with this value."),
+                            any("city", "Only records with this value."),
+                            any("geo_source", "Only records with this value."),
+                            string("search", "Only records that contain all these words.")
+                                    .range(0, 256),
+                            string("order_by", "Only received_ms."),
+                            ORDER,
+                            LIMIT,
+                            integer("offset", "The number of records to skip.").range(0, 10_000),
+                            CURSOR),
+                    FILTER_OPERATORS)
+            .answers(array("data", REQUEST_RECORD_TYPE, "The records."), ERROR, METADATA)
+            .at(get("/api/v1/monitor/requests"));
+
+    public static final List<CommandSpec> ALL = List.of(PUSH, OTLP, LIST_REQUESTS);
+
+    private RequestRecordDescriptors() {}
+}

@@ -1,0 +1,92 @@
+package io.synap.monitoring.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.protocol.command.CommandTrait.SLOW;
+import static io.synap.protocol.command.CommandTrait.WAITS;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.get;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of traces. Immutable. */
+public final class TraceDescriptors {
+    public static final Field CORRELATION_ID =
+            string("correlation_id", "A correlation id, a trace id, or the id of a request.");
+    public static final Field PROJECT = string("project", "Only the requests and logs of this project.");
+    public static final Field FROM =
+            string("from", "Only nodes from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.");
+    public static final Field TO = string("to", "Only nodes before this time.");
+    public static final Field LIMIT =
+            integer("limit", "The most nodes of each kind; 200 by default.").range(1, 1000);
+    public static final Field TIMEOUT_MS = integer(
+                    "timeout_ms", "The time for each search in a source; 2,000 by default.")
+            .range(1, 30_000);
+
+    private static final FieldSchema TRACE_GAP_TYPE = type(
+            "TraceGap",
+            string("source", "What is incomplete.")
+                    .oneOf("requests", "events", "jobs", "messages", "logs", "ids", "tree"),
+            string("reason", "Why.").oneOf("limit", "time", "index", "other_group", "depth"));
+    private static final FieldSchema TRACE_NODE_TYPE = type(
+            "TraceNode",
+            string("kind", "What it is.").oneOf("request", "event", "job", "message", "log"),
+            integer("time_ms", "When it started, or was published or logged."),
+            string("summary", "The method and the path, the type, the queue, or the message of a log record."),
+            flag(
+                    "failed",
+                    "Whether it is a status from 500 on, a failed or dead job, a dead letter, or an error in the"
+                            + " logs."),
+            array("children", type("TraceNode"), "What it has caused, in order of time."),
+            optional(
+                    string("id", "Its id; for a message QUEUE:ID."),
+                    string("link", "Which of its fields names its parent.")
+                            .oneOf("causation", "span", "request", "job"),
+                    string(
+                            "status",
+                            "The status of a request or a job, the state of a message, or the level of a log record."),
+                    number("duration_ms", "Of a request, or of a job from its creation to its end."),
+                    string("correlation_id", "As it has them."),
+                    string("causation_id", "As it has them."),
+                    string("trace_id", "As it has them."),
+                    string("span_id", "As it has them."),
+                    string("project", "Of a request or a log record."),
+                    string("service", "Of a request."),
+                    string("endpoint", "Of a request."),
+                    string("snapshot_id", "The snapshot of a request."),
+                    string("room", "Of an event."),
+                    integer("offset", "Of an event in its room."),
+                    string("queue", "Of a message."),
+                    string("message_id", "Of a message."),
+                    integer("attempts", "Of a message or a job."),
+                    string("error", "The last one of a message or a job."),
+                    string("type", "Of a job."),
+                    string("source", "Of a log record.")));
+
+    public static final CommandSpec GET = command(
+                    READ, "trace.get", "Shows the events, messages, jobs, requests and logs of a chain as a tree.")
+            .with(SLOW, WAITS)
+            .takes(CORRELATION_ID, optional(PROJECT), filters(FROM, TO), optional(LIMIT, TIMEOUT_MS))
+            .answers(
+                    CORRELATION_ID,
+                    array("ids", STRING, "All ids that were searched for."),
+                    integer("count", "The number of all nodes."),
+                    array("nodes", TRACE_NODE_TYPE, "The nodes without a parent, in order of time."),
+                    array("incomplete", TRACE_GAP_TYPE, "What was cut short."))
+            .at(get("/api/v1/trace/{correlation_id}"));
+
+    public static final List<CommandSpec> ALL = List.of(GET);
+
+    private TraceDescriptors() {}
+}

@@ -1,0 +1,117 @@
+package io.synap.jobs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onQueues;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Permission.WRITE;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of job runs. Immutable. */
+public final class JobRunDescriptors {
+    public static final Field ID = string("id", "The id of the run or the schedule.");
+    private static final Field STATUS =
+            string("status", "One of waiting, running, failed, completed, dead, cancelled and unknown.");
+    public static final Field SCHEDULE = string("schedule", "The id of the schedule.");
+    static final Field TICK_MS = integer("tick_ms", "The time of the tick.");
+    private static final Field MESSAGE_ID = string("message_id", "The id of its message in the queue.");
+    private static final Field ATTEMPTS = integer("attempts", "How often it was delivered.");
+    private static final Field STARTED_MS = integer("started_ms", "When its last attempt has started.");
+    private static final Field ENDED_MS = integer("ended_ms", "When it has ended.");
+    static final Field LAST_ERROR =
+            string("last_error", "Why the last failed attempt has failed, or why the schedule cannot publish.");
+    public static final Field PROGRESS = integer("progress", "From 0 to 100.");
+    public static final Field NOTE = string("note", "What the worker is doing.");
+    public static final Field CORRELATION_ID = string("correlation_id", "The chain that the job belongs to.");
+    public static final Field CAUSATION_ID = string("causation_id", "What has caused the job.");
+    public static final Field PAYLOAD = any("payload", "What the handler gets.");
+    public static final Field KEY = string(
+            "key", "If the history has a job of this type with this key, it is returned and nothing is published.");
+    public static final Field DELAY_MS = integer("delay_ms", "The time until a worker can receive the job.");
+    public static final Field RECEIPT = string("receipt", "The receipt of the delivery that the worker holds.");
+    public static final Field RESULT = any("result", "What the job has produced.");
+
+    private static final FieldSchema JOB_RUN_TYPE = type(
+            "JobRun",
+            ID,
+            JobTypeDescriptors.TYPE,
+            optional(STATUS, SCHEDULE, TICK_MS),
+            JobTypeDescriptors.QUEUE,
+            optional(
+                    MESSAGE_ID,
+                    ATTEMPTS,
+                    JobTypeDescriptors.CREATED_MS,
+                    STARTED_MS,
+                    ENDED_MS,
+                    LAST_ERROR,
+                    PROGRESS,
+                    NOTE,
+                    CORRELATION_ID,
+                    CAUSATION_ID));
+    static final FieldSchema RUN_STATE = FieldSchema.of(
+            ID,
+            JobTypeDescriptors.TYPE,
+            STATUS,
+            optional(SCHEDULE, TICK_MS),
+            JobTypeDescriptors.QUEUE,
+            optional(MESSAGE_ID),
+            ATTEMPTS,
+            JobTypeDescriptors.CREATED_MS,
+            optional(STARTED_MS, ENDED_MS, LAST_ERROR),
+            PROGRESS,
+            optional(NOTE, CORRELATION_ID, CAUSATION_ID));
+
+    public static final CommandSpec RUN = onQueues(WRITE, "jobs.run", "Publishes a job.")
+            .takes(JobTypeDescriptors.TYPE, optional(PAYLOAD, KEY, DELAY_MS, CORRELATION_ID, CAUSATION_ID))
+            .answers(JOB_RUN_TYPE)
+            .at(post("/api/v1/jobs/{type}/run").status(202));
+    public static final CommandSpec REPORT = onQueues(
+                    WRITE, "jobs.report", "Stores the progress or the result of a job, and renews its lease.")
+            .needs(READ)
+            .takes(JobTypeDescriptors.TYPE, RECEIPT, optional(PROGRESS, NOTE, RESULT))
+            .answers(RUN_STATE)
+            .at(post("/api/v1/jobs/{type}/progress"));
+    public static final CommandSpec LIST_RUNS = onQueues(
+                    READ, "jobs.list_runs", "Lists the history of jobs, the newest first.")
+            .takes(
+                    filters(
+                            ID,
+                            JobTypeDescriptors.TYPE,
+                            STATUS,
+                            SCHEDULE,
+                            TICK_MS,
+                            ATTEMPTS,
+                            JobTypeDescriptors.CREATED_MS,
+                            STARTED_MS,
+                            ENDED_MS,
+                            LAST_ERROR,
+                            CORRELATION_ID,
+                            CAUSATION_ID),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", JOB_RUN_TYPE, "The runs."), ERROR, METADATA)
+            .at(get("/api/v1/jobs/runs"));
+    public static final CommandSpec GET_RUN = onQueues(READ, "jobs.get_run", "Shows a job with its result.")
+            .takes(ID)
+            .answers(RUN_STATE, optional(RESULT))
+            .at(get("/api/v1/jobs/runs/{id}"));
+
+    public static final List<CommandSpec> ALL = List.of(RUN, REPORT, LIST_RUNS, GET_RUN);
+
+    private JobRunDescriptors() {}
+}

@@ -1,0 +1,151 @@
+package io.synap.jobs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onQueues;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Permission.WRITE;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of job schedules. Immutable. */
+public final class JobScheduleDescriptors {
+    public static final Field CRON = string("cron", "Five fields, six with seconds first, or a name such as @daily.");
+    public static final Field TIME_ZONE = string("time_zone", "The zone of the expression, such as Europe/Berlin.");
+    public static final Field JITTER_MS = integer("jitter_ms", "The longest delay that is added to a tick.");
+    public static final Field MISSED = string("missed", "Which missed ticks are published: skip, one or all.");
+    public static final Field MISSED_MAX = integer("missed_max", "With all, only so many of the latest.");
+    public static final Field LATE_MS_MAX = integer("late_ms_max", "A tick that is later than this is missed.");
+    private static final Field NEXT_MS = integer("next_ms", "The next tick.");
+    private static final Field LAST_TICK_MS = integer("last_tick_ms", "The last tick that was published.");
+    private static final Field LAST_MISSED_MS = integer("last_missed_ms", "The last tick that was given up.");
+    public static final Field FROM =
+            field("from", anyOf(INTEGER, STRING), "The ticks after this time; by default the next ones.");
+    public static final Field COUNT = integer("count", "How many ticks; 5 by default.");
+
+    private static final FieldSchema JOB_SCHEDULE_TYPE = type(
+            "JobSchedule",
+            JobRunDescriptors.ID,
+            JobTypeDescriptors.TYPE,
+            CRON,
+            TIME_ZONE,
+            JobRunDescriptors.PAYLOAD,
+            JITTER_MS,
+            MISSED,
+            MISSED_MAX,
+            LATE_MS_MAX,
+            JobTypeDescriptors.PAUSED,
+            JobTypeDescriptors.CREATED_MS,
+            optional(NEXT_MS, LAST_TICK_MS, LAST_MISSED_MS, JobRunDescriptors.LAST_ERROR));
+    private static final FieldSchema JOB_TICK_TYPE = type(
+            "JobTick",
+            JobRunDescriptors.TICK_MS,
+            string("local", "The tick in its time zone."),
+            integer("due_ms", "The tick with its jitter."));
+    private static final FieldSchema SCHEDULE_SETTINGS =
+            optional(TIME_ZONE, JobRunDescriptors.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX);
+    private static final FieldSchema CHANGED_SCHEDULE = FieldSchema.of(
+            JobRunDescriptors.ID,
+            JobTypeDescriptors.TYPE,
+            optional(CRON),
+            SCHEDULE_SETTINGS,
+            JobTypeDescriptors.PAUSED,
+            optional(
+                    JobTypeDescriptors.CREATED_MS,
+                    NEXT_MS,
+                    LAST_TICK_MS,
+                    LAST_MISSED_MS,
+                    JobRunDescriptors.LAST_ERROR));
+
+    public static final CommandSpec CREATE_SCHEDULE = onQueues(
+                    CONFIGURE, "jobs.create_schedule", "Creates a schedule for a type of job.")
+            .takes(
+                    JobRunDescriptors.ID,
+                    JobTypeDescriptors.TYPE,
+                    CRON,
+                    SCHEDULE_SETTINGS,
+                    optional(JobTypeDescriptors.PAUSED))
+            .answers(JOB_SCHEDULE_TYPE)
+            .at(post("/api/v1/jobs/schedules").status(201));
+    public static final CommandSpec LIST_SCHEDULES = onQueues(
+                    READ, "jobs.list_schedules", "Lists the schedules of jobs.")
+            .takes(
+                    filters(
+                            JobRunDescriptors.ID,
+                            JobTypeDescriptors.TYPE,
+                            TIME_ZONE,
+                            JobTypeDescriptors.PAUSED,
+                            NEXT_MS,
+                            JobTypeDescriptors.CREATED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", JOB_SCHEDULE_TYPE, "The schedules."), ERROR, METADATA)
+            .at(get("/api/v1/jobs/schedules"));
+    public static final CommandSpec GET_SCHEDULE = onQueues(READ, "jobs.get_schedule", "Shows a schedule.")
+            .takes(JobRunDescriptors.ID)
+            .answers(JOB_SCHEDULE_TYPE)
+            .at(get("/api/v1/jobs/schedules/{id}"));
+    public static final CommandSpec UPDATE_SCHEDULE = onQueues(
+                    CONFIGURE, "jobs.update_schedule", "Changes those settings of a schedule that are given.")
+            .takes(JobRunDescriptors.ID, optional(CRON), SCHEDULE_SETTINGS, optional(JobTypeDescriptors.PAUSED))
+            .answers(CHANGED_SCHEDULE)
+            .at(put("/api/v1/jobs/schedules/{id}"));
+    public static final CommandSpec DELETE_SCHEDULE = onQueues(
+                    CONFIGURE, "jobs.delete_schedule", "Deletes a schedule. Its published jobs stay.")
+            .takes(JobRunDescriptors.ID)
+            .answers(JobRunDescriptors.ID, WAS_DELETED)
+            .at(delete("/api/v1/jobs/schedules/{id}"));
+    public static final CommandSpec PAUSE_SCHEDULE = onQueues(CONFIGURE, "jobs.pause_schedule", "Pauses a schedule.")
+            .takes(JobRunDescriptors.ID)
+            .answers(CHANGED_SCHEDULE)
+            .at(post("/api/v1/jobs/schedules/{id}/pause"));
+    public static final CommandSpec RESUME_SCHEDULE = onQueues(
+                    CONFIGURE, "jobs.resume_schedule", "Continues a schedule with its next tick.")
+            .takes(JobRunDescriptors.ID)
+            .answers(CHANGED_SCHEDULE)
+            .at(post("/api/v1/jobs/schedules/{id}/resume"));
+    public static final CommandSpec RUN_SCHEDULE = onQueues(
+                    WRITE, "jobs.run_schedule", "Publishes the job of a schedule now, beside its ticks.")
+            .takes(JobRunDescriptors.ID, optional(JobRunDescriptors.CORRELATION_ID, JobRunDescriptors.CAUSATION_ID))
+            .answers(JobRunDescriptors.RUN_STATE)
+            .at(post("/api/v1/jobs/schedules/{id}/run").status(202));
+    public static final CommandSpec GET_TIMES = onQueues(
+                    READ, "jobs.get_times", "Calculates the next ticks of a cron expression or a schedule.")
+            .takes(optional(JobRunDescriptors.SCHEDULE, CRON, TIME_ZONE), filters(FROM), optional(COUNT))
+            .answers(array("times", JOB_TICK_TYPE, "The ticks."))
+            .at(get("/api/v1/jobs/times"));
+
+    public static final List<CommandSpec> ALL = List.of(
+            CREATE_SCHEDULE,
+            LIST_SCHEDULES,
+            GET_SCHEDULE,
+            UPDATE_SCHEDULE,
+            DELETE_SCHEDULE,
+            PAUSE_SCHEDULE,
+            RESUME_SCHEDULE,
+            RUN_SCHEDULE,
+            GET_TIMES);
+
+    private JobScheduleDescriptors() {}
+}

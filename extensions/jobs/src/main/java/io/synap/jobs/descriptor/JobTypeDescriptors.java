@@ -1,0 +1,114 @@
+package io.synap.jobs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onQueues;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.net.URL;
+import java.util.List;
+
+/** The commands and fields of job types. Immutable. */
+public final class JobTypeDescriptors {
+    public static final Field TYPE = string("type", "The name of the type of job.");
+    public static final Field HANDLER = string("handler", "What executes its jobs: worker, webhook or builtin.");
+    public static final Field DESCRIPTION = string("description", "What its jobs do.");
+    static final Field QUEUE = string("queue", "The queue of the type.");
+    public static final Field URL = string("url", "The address of the webhook; it is shown without its path.");
+    public static final Field ATTEMPTS_MAX = integer("attempts_max", "Failed attempts until a job is a dead letter.");
+    public static final Field BACKOFF_MS =
+            integer("backoff_ms", "The pause after the first failed attempt; it doubles.");
+    public static final Field TIMEOUT_MS =
+            integer("timeout_ms", "The time that a worker or a webhook has for an attempt.");
+    public static final Field CONCURRENCY = integer("concurrency", "The most calls of the webhook at the same time.");
+    static final Field CREATED_MS = integer("created_ms", "When it was created.");
+    public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
+    private static final Field WAITING = integer("waiting", "Jobs that wait for a worker, a delay or a retry.");
+    private static final Field RUNNING = integer("running", "Jobs that workers have received.");
+    private static final Field COMPLETED =
+            integer("completed", "Jobs that were acknowledged since the queue was created.");
+    private static final Field DEAD_LETTERS = integer("dead_letters", "Jobs that were given up.");
+    public static final Field SECRET =
+            string("secret", "Signs the webhook. It is shown only when the server has made it.");
+
+    private static final FieldSchema JOB_TYPE_TYPE = type(
+            "JobType",
+            TYPE,
+            HANDLER,
+            optional(DESCRIPTION),
+            QUEUE,
+            optional(URL),
+            ATTEMPTS_MAX,
+            BACKOFF_MS,
+            TIMEOUT_MS,
+            optional(CONCURRENCY, CREATED_MS),
+            PAUSED,
+            WAITING,
+            RUNNING,
+            COMPLETED,
+            DEAD_LETTERS);
+    private static final FieldSchema JOB_SETTINGS =
+            optional(DESCRIPTION, URL, SECRET, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS, CONCURRENCY);
+
+    public static final CommandSpec CREATE_TYPE = onQueues(
+                    CONFIGURE, "jobs.create_type", "Creates a type of job with its queue.")
+            .takes(TYPE, HANDLER, JOB_SETTINGS)
+            .answers(JOB_TYPE_TYPE, optional(SECRET))
+            .at(post("/api/v1/jobs").status(201));
+    public static final CommandSpec LIST = onQueues(
+                    READ, "jobs.list", "Lists the types of jobs with the figures of their queues.")
+            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LIST_OPTIONS, FILTER_OPERATORS)
+            .answers(array("data", JOB_TYPE_TYPE, "The types."), ERROR, METADATA)
+            .at(get("/api/v1/jobs"));
+    public static final CommandSpec GET_TYPE = onQueues(READ, "jobs.get_type", "Shows a type of job.")
+            .takes(TYPE)
+            .answers(JOB_TYPE_TYPE)
+            .at(get("/api/v1/jobs/{type}"));
+    public static final CommandSpec UPDATE_TYPE = onQueues(
+                    CONFIGURE, "jobs.update_type", "Changes those settings of a type of job that are given.")
+            .takes(TYPE, JOB_SETTINGS)
+            .answers(
+                    TYPE,
+                    optional(HANDLER, DESCRIPTION),
+                    QUEUE,
+                    optional(
+                            URL,
+                            ATTEMPTS_MAX,
+                            BACKOFF_MS,
+                            TIMEOUT_MS,
+                            CONCURRENCY,
+                            CREATED_MS,
+                            PAUSED,
+                            WAITING,
+                            RUNNING,
+                            COMPLETED,
+                            DEAD_LETTERS))
+            .at(put("/api/v1/jobs/{type}"));
+    public static final CommandSpec DELETE_TYPE = onQueues(
+                    CONFIGURE, "jobs.delete_type", "Deletes a type of job with its queue and its history.")
+            .takes(TYPE)
+            .answers(TYPE, WAS_DELETED)
+            .at(delete("/api/v1/jobs/{type}"));
+
+    public static final List<CommandSpec> ALL = List.of(CREATE_TYPE, LIST, GET_TYPE, UPDATE_TYPE, DELETE_TYPE);
+
+    private JobTypeDescriptors() {}
+}

@@ -1,0 +1,119 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.administrative;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.protocol.command.CommandTrait.SLOW;
+import static io.synap.protocol.command.CommandTrait.WAITS;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.RateLimitClass;
+import java.util.List;
+
+/** The commands and fields of AI providers. Immutable. */
+public final class AiProviderDescriptors {
+    public static final Field PROVIDER = string("provider", "The name of a provider in the settings of the server.");
+    private static final Field MODEL =
+            string("model", "The name of the model at the provider; empty if a choice must name one.");
+    public static final Field PROVIDERS = array(
+            "providers",
+            STRING,
+            "The providers in the order in which they are asked, each as NAME or NAME:MODEL. None turns AI off.");
+    static final Field INPUT_TOKENS =
+            integer("input_tokens", "As the provider has counted them; 0 if it has not said.");
+    static final Field OUTPUT_TOKENS =
+            integer("output_tokens", "As the provider has counted them; 0 if it has not said.");
+
+    private static final FieldSchema AI_PROVIDER_TYPE = type(
+            "AiProvider",
+            PROVIDER,
+            string("type", "The protocol of the provider.")
+                    .oneOf("openai", "anthropic", "gemini", "openrouter", "compatible"),
+            MODEL);
+    private static final FieldSchema CIRCUIT_BREAKER_TYPE = type(
+            "CircuitBreaker",
+            PROVIDER,
+            string("state", "An open breaker refuses calls, and one that is half open admits one.")
+                    .oneOf("closed", "open", "half_open"),
+            integer("failures", "The failed calls in a row."),
+            integer("retry_in_ms", "The time until an open breaker is half open."),
+            string("last_error", "The last failure that has counted; empty if there was none."));
+    private static final FieldSchema PROVIDER_CHOICE = FieldSchema.of(
+            PROVIDERS,
+            flag("is_default", "Whether the project has made no choice, so that logs.ai.default_providers applies."),
+            array("available", AI_PROVIDER_TYPE, "The providers of the server."));
+    private static final Field BREAKERS = array(
+            "breakers",
+            CIRCUIT_BREAKER_TYPE,
+            "One for each provider, and one as NAME:MODEL for each other model that has failures.");
+
+    public static final CommandSpec GET_AI = onProject(READ, "logs.get_ai", "Shows the AI providers of a project.")
+            .takes(PROJECT)
+            .answers(PROJECT, PROVIDER_CHOICE)
+            .at(get(PROJECT_PATH + "/ai"));
+    public static final CommandSpec SET_AI = onProject(
+                    CONFIGURE, "logs.set_ai", "Chooses the AI providers of a project, in their order.")
+            .takes(PROJECT, optional(PROVIDERS))
+            .answers(PROJECT, PROVIDER_CHOICE)
+            .at(put(PROJECT_PATH + "/ai"));
+    public static final CommandSpec RESET_AI = onProject(
+                    CONFIGURE, "logs.reset_ai", "Lets a project use the default AI providers of the server.")
+            .takes(PROJECT)
+            .answers(PROJECT, PROVIDER_CHOICE)
+            .at(delete(PROJECT_PATH + "/ai"));
+    public static final CommandSpec TEST_AI = onProject(
+                    CONFIGURE, "logs.test_ai", "Asks the AI providers of a project a question without logs.")
+            .counts(RateLimitClass.AI)
+            .with(SLOW, WAITS)
+            .takes(PROJECT)
+            .answers(
+                    string("text", "The answer of the model."),
+                    PROVIDER,
+                    MODEL,
+                    INPUT_TOKENS,
+                    OUTPUT_TOKENS,
+                    number("cost", "By the prices in the settings; null if they have none for the model.")
+                            .orNull(),
+                    flag("cached", "Whether the answer is from the cache."),
+                    flag("truncated", "Whether the limit of tokens or a filter of the provider has ended the text."))
+            .at(post(PROJECT_PATH + "/ai/test"));
+    public static final CommandSpec LIST_BREAKERS = administrative(
+                    CommandFlag.READONLY, "logs.list_breakers", "Shows the circuit breakers of the AI providers.")
+            .answers(BREAKERS)
+            .at(get("/api/v1/circuit-breakers"));
+    // The breakers and the cache are on the heap of one server, so changing them is no write.
+    public static final CommandSpec RESET_BREAKERS = administrative(
+                    CommandFlag.READONLY,
+                    "logs.reset_breakers",
+                    "Closes the circuit breaker of one AI provider, or all.")
+            .takes(optional(PROVIDER))
+            .answers(BREAKERS)
+            .at(post("/api/v1/circuit-breakers/reset"));
+    public static final CommandSpec CLEAR_CACHE = administrative(
+                    CommandFlag.READONLY, "logs.clear_cache", "Removes all cached answers of AI providers.")
+            .answers(integer("cleared", "How many answers were removed."))
+            .at(post("/api/v1/cache/clear"));
+
+    public static final List<CommandSpec> ALL =
+            List.of(GET_AI, SET_AI, RESET_AI, TEST_AI, LIST_BREAKERS, RESET_BREAKERS, CLEAR_CACHE);
+
+    private AiProviderDescriptors() {}
+}

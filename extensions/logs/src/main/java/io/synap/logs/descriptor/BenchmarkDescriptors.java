@@ -1,0 +1,91 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.administrative;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.choice;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of the built-in benchmark. Immutable. */
+public final class BenchmarkDescriptors {
+    public static final Field FAMILIES =
+            array("families", choice("kv", "queue", "stream", "pubsub"), "What is measured; by default all.");
+    public static final Field CLIENTS =
+            integer("clients", "The threads that call; 1 by default.").range(1, 8);
+    public static final Field VALUE_BYTES = integer(
+                    "value_bytes", "The size of a value, a message or an event; 64 by default.")
+            .range(1, 4096);
+    public static final Field DURATION_MS = integer(
+                    "duration_ms", "The time for each operation, of which a third is warm-up; 2,000 by default.")
+            .range(10, 10_000);
+    public static final Field ID = string("id", "The id of a run, or latest.");
+
+    private static final FieldSchema BENCHMARK_RESULT_TYPE = type(
+            "BenchmarkResult",
+            string("operation", "Such as kv.set."),
+            integer("count", "The calls that were timed."),
+            integer("per_second", "The calls per second of all clients."),
+            number("p50_ms", "A percentile of the time of a call, or the longest time."),
+            number("p99_ms", "A percentile of the time of a call, or the longest time."),
+            number("max_ms", "A percentile of the time of a call, or the longest time."),
+            optional(
+                    string("compared_with", "The last completed run with the same settings."),
+                    number(
+                            "slower_percent",
+                            "How much longer the same number of calls takes than in that run; negative if it is"
+                                    + " faster."),
+                    string("verdict", "Changes at 20, 25 and 50 percent.")
+                            .oneOf("ok", "warning", "regression", "critical")));
+    private static final FieldSchema BENCHMARK_TYPE = type(
+            "Benchmark",
+            string("id", "The id of the run."),
+            string("status", "The state of the run.").oneOf("running", "completed", "cancelled", "failed"),
+            integer("started_ms", "When it started."),
+            FAMILIES,
+            CLIENTS,
+            VALUE_BYTES,
+            DURATION_MS,
+            array("results", BENCHMARK_RESULT_TYPE, "The operations that have been measured so far."),
+            optional(string("error", "Why the run has failed.")),
+            string("measures", "What the figures include, as sentences."));
+
+    public static final CommandSpec START = administrative(
+                    CommandFlag.WRITE, "benchmark.start", "Starts the built-in benchmark.")
+            .takes(optional(FAMILIES, DURATION_MS, CLIENTS, VALUE_BYTES))
+            .answers(BENCHMARK_TYPE)
+            .at(post("/api/v1/benchmarks").status(202));
+    public static final CommandSpec LIST = administrative(
+                    CommandFlag.READONLY, "benchmark.list", "Lists the last runs of the benchmark, the newest first.")
+            .answers(array("benchmarks", BENCHMARK_TYPE, "The last 20 runs."))
+            .at(get("/api/v1/benchmarks"));
+    public static final CommandSpec GET = administrative(
+                    CommandFlag.READONLY, "benchmark.get", "Shows a run of the benchmark.")
+            .takes(ID)
+            .answers(BENCHMARK_TYPE)
+            .at(get("/api/v1/benchmarks/{id}"));
+    public static final CommandSpec REPORT = administrative(
+                    CommandFlag.READONLY, "benchmark.report", "Shows a run of the benchmark as a web page.")
+            .unnamed()
+            .takes(ID)
+            .at(get("/api/v1/benchmarks/{id}/report").answersAs("text/html"));
+    public static final CommandSpec CANCEL = administrative(
+                    CommandFlag.WRITE, "benchmark.cancel", "Ends a run of the benchmark, if it is running.")
+            .takes(ID)
+            .answers(BENCHMARK_TYPE)
+            .at(post("/api/v1/benchmarks/{id}/cancel"));
+
+    public static final List<CommandSpec> ALL = List.of(START, LIST, GET, REPORT, CANCEL);
+
+    private BenchmarkDescriptors() {}
+}

@@ -1,0 +1,143 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.CATEGORY;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.LEVEL;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
+import static io.synap.logs.descriptor.LogFields.SEVERITY;
+import static io.synap.logs.descriptor.LogFields.TEMPLATE;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.mapOf;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
+import java.util.List;
+
+/** The commands and fields of pattern classification. Immutable. */
+public final class ClassificationDescriptors {
+    private static final Field CORRECTED_MS = integer("corrected_ms", "The time of the correction.");
+    public static final Field BUILT_IN = flag("built_in", "Show the built-in rules instead of the project's.");
+    public static final Field TEXT = string("text", "The rules as YAML or JSON.");
+    public static final Field RULES = array("rules", ANY, "The rules, as the YAML has them. Send these or text.");
+    public static final Field MESSAGE =
+            string("message", "An entry of a log, with its header and its stack trace if it has them.");
+    private static final Field CLASSIFY_SEVERITY =
+            string("severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical");
+    public static final Field CLASSIFICATION_CATEGORY =
+            string("category", "code, infrastructure, configuration or external; or none, without a severity.");
+    public static final Field CLASSIFICATION_SEVERITY =
+            string("severity", "How urgent the error is.").oneOf("low", "medium", "high", "critical");
+
+    private static final FieldSchema CLASS_CORRECTION_TYPE =
+            type("ClassCorrection", PATTERN_ID, TEMPLATE, CATEGORY, SEVERITY, CORRECTED_MS);
+    private static final FieldSchema CLASS_RULE_TYPE = type(
+            "ClassRule",
+            ID,
+            optional(
+                    string("category", "The category that it is for."),
+                    string("severity", "The severity that it is for.")),
+            integer("weight", "How much it counts, from 1 to 100."),
+            flag("failure", "Whether its phrases show that a message without a level reports a failure."),
+            flag("enabled", "False switches off the built-in rule with this id."),
+            optional(
+                    array("any", STRING, "Phrases of which one must be in the entry."),
+                    array("with", STRING, "Phrases of which one must be there too."),
+                    array("unless", STRING, "Phrases of which none may be there.")));
+    private static final Field CLASSIFICATION_RULES = array("rules", CLASS_RULE_TYPE, "The rules.");
+
+    public static final CommandSpec GET_RULES = onProject(
+                    READ, "logs.get_rules", "Shows the rules that classify the patterns of a project.")
+            .takes(PROJECT, optional(BUILT_IN))
+            .answers(CLASSIFICATION_RULES, TEXT)
+            .at(get(PROJECT_PATH + "/classes/rules"));
+    public static final CommandSpec SET_RULES = onProject(
+                    CONFIGURE, "logs.set_rules", "Replaces the rules of a project.")
+            .takes(PROJECT, optional(RULES, TEXT))
+            .answers(CLASSIFICATION_RULES, TEXT)
+            .at(put(PROJECT_PATH + "/classes/rules"));
+    public static final CommandSpec GET_RULES_FILE = onProject(
+                    READ, "logs.get_rules_file", "Shows the rules of a project as YAML.")
+            .unnamed()
+            .takes(ANY_PARAMETERS, PROJECT, optional(BUILT_IN))
+            .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."))
+            .at(get(PROJECT_PATH + "/classes/rules.yaml").answersAs("application/yaml"));
+    public static final CommandSpec SET_RULES_FILE = onProject(
+                    CONFIGURE, "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
+            .unnamed()
+            .takes(PROJECT)
+            .answers(CLASSIFICATION_RULES, TEXT)
+            .at(put(PROJECT_PATH + "/classes/rules.yaml").body(Route.Body.BYTES));
+    public static final CommandSpec CLASSIFY = onProject(
+                    READ, "logs.classify", "Classifies a message, and stores nothing.")
+            .takes(PROJECT, MESSAGE, optional(LEVEL, RULES, TEXT))
+            .answers(
+                    TEMPLATE,
+                    LEVEL,
+                    PatternDescriptors.SUMMARY_CATEGORY,
+                    CLASSIFY_SEVERITY,
+                    PatternDescriptors.CONFIDENCE,
+                    PatternDescriptors.EVIDENCE)
+            .at(post(PROJECT_PATH + "/classes/test"));
+    public static final CommandSpec CORRECT_PATTERN = onProject(
+                    CONFIGURE,
+                    "logs.correct_pattern",
+                    "Sets the category or the severity of a pattern. Similar patterns learn from it.")
+            .takes(PROJECT, ID, optional(CLASSIFICATION_CATEGORY, CLASSIFICATION_SEVERITY))
+            .answers(
+                    PatternDescriptors.SUMMARY_CATEGORY,
+                    CLASSIFY_SEVERITY,
+                    PatternDescriptors.CONFIDENCE,
+                    PatternDescriptors.EVIDENCE)
+            .at(put(PROJECT_PATH + "/patterns/{id}/correction"));
+    public static final CommandSpec UNDO_CORRECTION = onProject(
+                    CONFIGURE, "logs.undo_correction", "Removes the correction of a pattern.")
+            .takes(PROJECT, ID)
+            .answers(WAS_DELETED)
+            .at(delete(PROJECT_PATH + "/patterns/{id}/correction"));
+    public static final CommandSpec LIST_CORRECTIONS = onProject(
+                    READ, "logs.list_corrections", "Lists the corrections of a project, the latest first.")
+            .takes(
+                    PROJECT,
+                    filters(PATTERN_ID, TEMPLATE, CATEGORY, SEVERITY, CORRECTED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", CLASS_CORRECTION_TYPE, "The corrections."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/classes/corrections"));
+
+    public static final List<CommandSpec> ALL = List.of(
+            GET_RULES,
+            SET_RULES,
+            GET_RULES_FILE,
+            SET_RULES_FILE,
+            CLASSIFY,
+            CORRECT_PATTERN,
+            UNDO_CORRECTION,
+            LIST_CORRECTIONS);
+
+    private ClassificationDescriptors() {}
+}

@@ -1,0 +1,109 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.BYTES;
+import static io.synap.logs.descriptor.LogFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.DELETED_MS;
+import static io.synap.logs.descriptor.LogFields.ENTRIES;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.ERROR_TEXT;
+import static io.synap.logs.descriptor.LogFields.FORMATS;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.LINES;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogFields.PROBLEMS;
+import static io.synap.logs.descriptor.LogFields.REMOVED;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Permission.WRITE;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
+import java.util.List;
+
+/** The commands and fields of uploaded files. Immutable. */
+public final class FileUploadDescriptors {
+    static final Field STATUS =
+            string("status", "How far the file is.").oneOf("receiving", "processing", "completed", "failed");
+    private static final Field LINES_PROCESSED = integer("lines_processed", "How many of them are mined.");
+    static final Field ENDED_MS = integer("ended_ms", "When the upload ended.");
+    public static final Field WAIT = flag("wait", "Answer when the file is mined, or with 202 after 60 seconds.");
+
+    private static final FieldSchema LOG_FILE_TYPE = type(
+            "LogFile",
+            ID,
+            PROJECT,
+            NAME,
+            STATUS,
+            optional(ERROR_TEXT),
+            BYTES,
+            LINES,
+            LINES_PROCESSED,
+            ENTRIES,
+            FORMATS,
+            PROBLEMS,
+            CREATED_MS,
+            optional(ENDED_MS, DELETED_MS));
+
+    public static final CommandSpec UPLOAD_FILE = onProject(
+                    WRITE, "logs.upload_file", "Uploads a log file, as the body or in a form.")
+            .unnamed()
+            .takes(PROJECT, optional(NAME, WAIT))
+            .answers(LOG_FILE_TYPE, optional(array("others", LOG_FILE_TYPE, "The further files of a form.")))
+            .at(post(PROJECT_PATH + "/files").body(Route.Body.STREAM).status(201))
+            .at(put(PROJECT_PATH + "/files").body(Route.Body.STREAM).status(201));
+    public static final CommandSpec LIST_FILES = onProject(READ, "logs.list_files", "Lists the files of a project.")
+            .takes(
+                    PROJECT,
+                    optional(DELETED),
+                    filters(
+                            ID,
+                            NAME,
+                            STATUS,
+                            ERROR_TEXT,
+                            BYTES,
+                            LINES,
+                            LINES_PROCESSED,
+                            CREATED_MS,
+                            ENDED_MS,
+                            DELETED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", LOG_FILE_TYPE, "The files."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/files"));
+    public static final CommandSpec GET_FILE = onProject(
+                    READ, "logs.get_file", "Shows a file with the progress of its upload.")
+            .takes(PROJECT, ID)
+            .answers(LOG_FILE_TYPE)
+            .at(get(PROJECT_PATH + "/files/{id}"));
+    public static final CommandSpec DELETE_FILE = onProject(
+                    CONFIGURE, "logs.delete_file", "Hides a file and its records, or removes them.")
+            .takes(PROJECT, ID, optional(HARD))
+            .answers(ID, WAS_DELETED, REMOVED)
+            .at(delete(PROJECT_PATH + "/files/{id}"));
+
+    public static final List<CommandSpec> ALL = List.of(UPLOAD_FILE, LIST_FILES, GET_FILE, DELETE_FILE);
+
+    private FileUploadDescriptors() {}
+}

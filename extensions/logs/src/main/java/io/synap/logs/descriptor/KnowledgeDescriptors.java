@@ -1,0 +1,216 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.DELETED_MS;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.REMOVED;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Permission.WRITE;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of the knowledge base. Immutable. */
+public final class KnowledgeDescriptors {
+    public static final Field ID = string("id", "The id of the entry; for other projects, its public id.");
+    private static final Field TITLE = string("title", "One line that says what it is about.");
+    public static final Field PATTERN_IDS =
+            array("pattern_ids", STRING, "The patterns that it is about. Other projects do not see them.");
+    public static final Field TEMPLATE =
+            string("template", "The message that it is about, with <*> for its variables.");
+    private static final Field EXAMPLE = string("example", "A message that it is about.");
+    private static final Field CAUSE = string("cause", "Why it happens.");
+    private static final Field SOLUTION = string("solution", "What to do.");
+    private static final Field TAGS = array("tags", STRING, "Words by which lists find it.");
+    private static final Field LINKS = array("links", STRING, "Addresses with http or https.");
+    private static final Field VISIBILITY = string("visibility", "Whether it is private, or public for all projects.");
+    private static final Field HELPFUL_VOTES = integer("helpful_votes", "How many users have voted so.");
+    private static final Field UNHELPFUL_VOTES = integer("unhelpful_votes", "How many users have voted so.");
+    private static final Field UPDATED_MS = integer("updated_ms", "The time of this version.");
+    private static final Field UPDATED_BY =
+            string("updated_by", "The user name of the author of this version; empty without accounts.");
+    public static final Field TAG = string("tag", "Only entries with this tag.");
+    public static final Field VERSION = integer("version", "A version that the entry still has.");
+    public static final Field EXPECTED_VERSION =
+            integer("expected_version", "The request is refused if the entry has another version.");
+    public static final Field HELPFUL = flag("helpful", "Whether it has helped.");
+    public static final Field PATTERN_ID = string("pattern_id", "The pattern for which entries are wanted.");
+    public static final Field TEXT = string("text", "A message or a question. Its first 4,000 characters count.");
+    public static final Field KNOWLEDGE_LIMIT =
+            integer("limit", "The most suggestions; 5 by default.").range(1, 20);
+    public static final Field AFTER = string("after", "Only entries with a greater id.");
+    private static final Field NEXT = string(
+            "next", "The value of after for the next page of an export; absent on the last one. An import ignores it.");
+
+    private static final FieldSchema KNOWLEDGE_ENTRY_TYPE = type(
+            "KnowledgeEntry",
+            ID,
+            TITLE,
+            optional(PATTERN_IDS),
+            TEMPLATE,
+            EXAMPLE,
+            CAUSE,
+            SOLUTION,
+            TAGS,
+            LINKS,
+            VISIBILITY,
+            HELPFUL_VOTES,
+            UNHELPFUL_VOTES,
+            UPDATED_MS,
+            optional(
+                    PROJECT,
+                    string("public_id", "The id under which other projects see it while it is public."),
+                    integer("version", "The number of this version, from 1."),
+                    UPDATED_BY,
+                    CREATED_MS,
+                    DELETED_MS,
+                    flag("own_vote", "Whether it has helped the caller; absent without a vote, and in lists.")));
+    private static final FieldSchema CONTENT =
+            optional(PATTERN_IDS, TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS, LINKS, VISIBILITY);
+    private static final FieldSchema KNOWLEDGE_CONTENT_TYPE = type("KnowledgeContent", ID, TITLE, CONTENT);
+    private static final FieldSchema KNOWLEDGE_REASON_TYPE = type(
+            "KnowledgeReason",
+            string("kind", "What has matched.").oneOf("pattern", "template", "words", "meaning", "feedback"),
+            number("score", "The score that this alone gives; for feedback, what it adds."),
+            string("detail", "The id of the pattern, the shared words, or a remark."));
+    private static final FieldSchema KNOWLEDGE_SUGGESTION_TYPE = type(
+            "KnowledgeSuggestion",
+            ID,
+            flag("own", "False for a public entry of another project."),
+            number("score", "How well it fits, from 0 to 1."),
+            array("reasons", KNOWLEDGE_REASON_TYPE, "Why it fits, the strongest first, and then the feedback."),
+            TITLE,
+            CAUSE,
+            SOLUTION,
+            TAGS,
+            LINKS);
+    private static final FieldSchema ENTRY_FILTERS =
+            filters(ID, TITLE, TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS, HELPFUL_VOTES, UNHELPFUL_VOTES, UPDATED_MS);
+    private static final FieldSchema ENTRY_PAGE =
+            FieldSchema.of(array("data", KNOWLEDGE_ENTRY_TYPE, "The entries."), ERROR, METADATA);
+    public static final Field ENTRIES = array("entries", KNOWLEDGE_CONTENT_TYPE, "The entries, at most 1,000.");
+
+    public static final CommandSpec CREATE = onProject(
+                    CONFIGURE, "logs.knowledge.create", "Adds an entry to the knowledge base.")
+            .takes(PROJECT, optional(ID), TITLE, CONTENT)
+            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .at(post(PROJECT_PATH + "/knowledge").status(201));
+    public static final CommandSpec LIST = onProject(READ, "logs.knowledge.list", "Lists the entries of a project.")
+            .takes(
+                    PROJECT,
+                    optional(TAG, DELETED),
+                    ENTRY_FILTERS,
+                    filters(PATTERN_IDS, VISIBILITY, VERSION, UPDATED_BY, CREATED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(ENTRY_PAGE)
+            .at(get(PROJECT_PATH + "/knowledge"));
+    public static final CommandSpec LIST_PUBLIC = command(
+                    READ, "logs.knowledge.list_public", "Lists the public entries of all projects.")
+            .takes(optional(TAG), ENTRY_FILTERS, LIST_OPTIONS, FILTER_OPERATORS)
+            .answers(ENTRY_PAGE)
+            .at(get("/api/v1/knowledge/public"));
+    public static final CommandSpec GET = onProject(
+                    READ, "logs.knowledge.get", "Shows an entry of a project, or a public one.")
+            .takes(PROJECT, ID, optional(VERSION))
+            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .at(get(PROJECT_PATH + "/knowledge/{id}"));
+    public static final CommandSpec UPDATE = onProject(
+                    CONFIGURE, "logs.knowledge.update", "Changes those fields of an entry that are given.")
+            .takes(PROJECT, ID, optional(EXPECTED_VERSION, TITLE), CONTENT)
+            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .at(put(PROJECT_PATH + "/knowledge/{id}"));
+    public static final CommandSpec DELETE = onProject(
+                    CONFIGURE, "logs.knowledge.delete", "Hides an entry, or removes it with its versions.")
+            .takes(PROJECT, ID, optional(HARD, EXPECTED_VERSION))
+            .answers(ID, WAS_DELETED, REMOVED)
+            .at(delete(PROJECT_PATH + "/knowledge/{id}"));
+    public static final CommandSpec VERSIONS = onProject(
+                    READ, "logs.knowledge.versions", "Lists the versions of an entry.")
+            .takes(PROJECT, ID, filters(VERSION, TITLE, UPDATED_BY, UPDATED_MS), LIST_OPTIONS, FILTER_OPERATORS)
+            .answers(ENTRY_PAGE)
+            .at(get(PROJECT_PATH + "/knowledge/{id}/versions"));
+    public static final CommandSpec RESTORE = onProject(
+                    CONFIGURE,
+                    "logs.knowledge.restore",
+                    "Restores a deleted entry, or the content of a former version.")
+            .takes(PROJECT, ID, optional(VERSION, EXPECTED_VERSION))
+            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .at(post(PROJECT_PATH + "/knowledge/{id}/restore"));
+    public static final CommandSpec VOTE = onProject(
+                    WRITE, "logs.knowledge.vote", "Sets whether an entry has helped the caller.")
+            .takes(PROJECT, ID, HELPFUL)
+            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .at(put(PROJECT_PATH + "/knowledge/{id}/feedback"));
+    public static final CommandSpec UNDO_VOTE = onProject(
+                    WRITE, "logs.knowledge.undo_vote", "Removes the caller's vote on an entry.")
+            .takes(PROJECT, ID)
+            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .at(delete(PROJECT_PATH + "/knowledge/{id}/feedback"));
+    public static final CommandSpec SUGGEST = onProject(
+                    READ, "logs.knowledge.suggest", "Finds the entries that fit a pattern or a text.")
+            .takes(PROJECT, optional(PATTERN_ID, TEXT, KNOWLEDGE_LIMIT))
+            .answers(
+                    array("suggestions", KNOWLEDGE_SUGGESTION_TYPE, "The entries that fit, the best first."),
+                    string("encoder", "What compares meanings; empty if there are no entries."),
+                    integer("entries", "How many entries were searched."),
+                    integer("entries_without_vector", "How many of them the model could not compare yet."))
+            .at(get(PROJECT_PATH + "/knowledge-suggestions"))
+            .at(post(PROJECT_PATH + "/knowledge-suggestions"));
+    public static final CommandSpec EXPORT = onProject(
+                    READ, "logs.knowledge.export", "Gives the entries in the form of an import.")
+            .takes(PROJECT, optional(AFTER))
+            .answers(ENTRIES, optional(NEXT))
+            .at(get(PROJECT_PATH + "/knowledge-export"));
+    public static final CommandSpec IMPORT = onProject(
+                    CONFIGURE, "logs.knowledge.import", "Adds or replaces entries by their ids.")
+            .takes(PROJECT, ENTRIES, optional(NEXT))
+            .answers(
+                    integer("created", "The number of such entries."),
+                    integer("updated", "The number of such entries."),
+                    integer("unchanged", "The number of such entries."))
+            .at(post(PROJECT_PATH + "/knowledge-import"));
+
+    public static final List<CommandSpec> ALL = List.of(
+            CREATE,
+            LIST,
+            LIST_PUBLIC,
+            GET,
+            UPDATE,
+            DELETE,
+            VERSIONS,
+            RESTORE,
+            VOTE,
+            UNDO_VOTE,
+            SUGGEST,
+            EXPORT,
+            IMPORT);
+
+    private KnowledgeDescriptors() {}
+}

@@ -1,0 +1,266 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.extension.command.ExtensionFields.LIMIT;
+import static io.synap.extension.command.ExtensionFields.OFFSET;
+import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
+import static io.synap.extension.command.ExtensionFields.TO;
+import static io.synap.logs.descriptor.LogFields.BODY;
+import static io.synap.logs.descriptor.LogFields.COUNT;
+import static io.synap.logs.descriptor.LogFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.FORMAT;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.LEVEL;
+import static io.synap.logs.descriptor.LogFields.LINES;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.LOGGER;
+import static io.synap.logs.descriptor.LogFields.MESSAGE;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogFields.PAGE_POSITION;
+import static io.synap.logs.descriptor.LogFields.PAGE_ROW_CURSORS;
+import static io.synap.logs.descriptor.LogFields.PAGING;
+import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
+import static io.synap.logs.descriptor.LogFields.RECEIVED_MS;
+import static io.synap.logs.descriptor.LogFields.RECORD_FILTERS;
+import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
+import static io.synap.logs.descriptor.LogFields.SOURCE;
+import static io.synap.logs.descriptor.LogFields.SPAN_ID;
+import static io.synap.logs.descriptor.LogFields.THREAD;
+import static io.synap.logs.descriptor.LogFields.TIME_MS;
+import static io.synap.logs.descriptor.LogFields.TRACE_ID;
+import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.mapOf;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of records, searches and the live tail. Immutable. */
+public final class LogSearchDescriptors {
+    public static final Field DESCRIPTION =
+            string("description", "What it finds.").range(0, 1000);
+    public static final Field QUERY = map("query", ANY, "The arguments of a search, with its filters.");
+    public static final Field MODE = string(
+                    "mode", "Whether q is a text to find, a question about patterns, or both; text by default.")
+            .oneOf("text", "meaning", "both");
+    public static final Field PATTERNS = integer("patterns", "How many patterns a question finds; 5 by default.")
+            .range(1, 16);
+    public static final Field LAST_MS =
+            integer("last_ms", "Only entries of so many past milliseconds, in place of from.");
+    private static final Field SEARCH_COUNT = flag("count", "Count all records that match, for total.");
+    public static final Field STEP_MS =
+            integer("step_ms", "The width of a step; by default one that gives at most 100 steps.");
+    public static final Field BY = string("by", "The field by whose values the records are grouped; level by default.");
+    public static final Field GROUPS = integer("groups", "How many values have counts of their own; 10 by default.")
+            .range(1, 50);
+    private static final Field TOTAL = integer("total", "The number of records.");
+    public static final Field FIELD =
+            string("field", "source, level, logger, thread, trace_id, span_id, pattern_id, format or attributes.NAME.");
+    public static final Field SEARCH_LIMIT =
+            integer("limit", "The most values; 10 by default.").range(1, 1000);
+
+    private static final FieldSchema SAVED_SEARCH_TYPE =
+            type("SavedSearch", PROJECT, ID, NAME, DESCRIPTION, QUERY, CREATED_MS, UPDATED_MS);
+    private static final FieldSchema INDEX_LAG_TYPE = type(
+            "IndexLag",
+            string("state", "What the index of this node does.").oneOf("starting", "ready", "rebuilding", "paused"),
+            string("reason", "Why it is not ready.").orNull(),
+            integer("behind_batches", "Batches of up to 500 records that are not indexed."),
+            integer("behind_ms", "For how long the oldest of them has waited."));
+    private static final FieldSchema HISTOGRAM_BUCKET_TYPE = type(
+            "HistogramBucket",
+            integer("start_ms", "The start of the step."),
+            integer("count", "The number of its records."),
+            map("counts", INTEGER, "Their number for each of the groups that has some."));
+    private static final FieldSchema LOG_RECORD_TYPE = type(
+            "LogRecord",
+            ID,
+            PROJECT,
+            TIME_MS,
+            RECEIVED_MS,
+            SOURCE,
+            LEVEL,
+            MESSAGE,
+            BODY,
+            LOGGER,
+            THREAD,
+            TRACE_ID,
+            SPAN_ID,
+            FORMAT,
+            LINES,
+            PATTERN_ID,
+            map("attributes", STRING, "The other fields of the entry."),
+            optional(flag(
+                    "continuation", "Whether it is the rest of a stack trace that arrived later than its start.")));
+    private static final FieldSchema SEARCHED_PATTERN_TYPE = type(
+            "SearchedPattern",
+            ID,
+            string("template", "Its template."),
+            number("score", "1 for a pattern that is the first by its words and by its meaning."));
+    private static final FieldSchema SEARCH_STATUS = FieldSchema.of(
+            flag("timed_out", "Whether the search has reached its time limit."),
+            flag(
+                    "partial",
+                    "Whether records can be missing: after the time limit, or while the index is rebuilt or paused."),
+            field("index", INDEX_LAG_TYPE, "How far the index is behind the records."),
+            optional(array(
+                    "patterns", SEARCHED_PATTERN_TYPE, "The patterns that the question has found, the best first.")));
+    private static final FieldSchema SEARCH_PAGE_TYPE =
+            type("SearchPage", PAGE_POSITION, SEARCH_STATUS, optional(PAGE_ROW_CURSORS));
+    private static final Field DATA = array("data", LOG_RECORD_TYPE, "The records.");
+    private static final FieldSchema SEARCH_TERMS = optional(
+            string("q", "Words, phrases in quotes, start*, field:value, OR, NOT and parentheses; or a question.")
+                    .range(0, 2000),
+            MODE,
+            PATTERNS,
+            LAST_MS);
+    private static final Field SEARCH_METADATA =
+            field("metadata", SEARCH_PAGE_TYPE, "The position of this page, and how complete it is.");
+    public static final FieldSchema TAIL_QUERY =
+            FieldSchema.of(RECORD_SELECTION, optional(CURSOR)).withFilters();
+
+    public static final CommandSpec LIST_RECORDS = onProject(
+                    READ, "logs.list_records", "Lists the records of a project, the newest first.")
+            .takes(PROJECT, optional(COUNT), RECORD_SELECTION, PAGING, FILTER_OPERATORS)
+            .answers(DATA, ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/logs"))
+            .at(get(PROJECT_PATH + "/streaming/logs"));
+    public static final CommandSpec LIST_ALL_RECORDS = command(
+                    READ, "logs.list_all_records", "Lists the records of all projects that the caller may read.")
+            .takes(optional(COUNT), filters(FROM, TO, ID, PROJECT), RECORD_FILTERS, PAGING, FILTER_OPERATORS)
+            .answers(DATA, ERROR, METADATA)
+            .at(get("/api/v1/logs"));
+    public static final CommandSpec SEARCH_COMMAND = onProject(
+                    READ, "logs.search", "Finds records by time, fields, words or meaning, the newest first.")
+            .takes(
+                    PROJECT,
+                    SEARCH_TERMS,
+                    optional(SEARCH_COUNT, ROW_CURSORS),
+                    RECORD_SELECTION,
+                    PAGING,
+                    FILTER_OPERATORS)
+            .answers(DATA, ERROR, SEARCH_METADATA)
+            .at(get(PROJECT_PATH + "/search"));
+    public static final CommandSpec HISTOGRAM = onProject(
+                    READ, "logs.histogram", "Counts the records that a search finds by steps of time.")
+            .takes(PROJECT, SEARCH_TERMS, optional(STEP_MS, BY, GROUPS), RECORD_SELECTION, FILTER_OPERATORS)
+            .answers(
+                    BY,
+                    STEP_MS,
+                    TOTAL,
+                    array("groups", PatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
+                    array("buckets", HISTOGRAM_BUCKET_TYPE, "The steps, also the empty ones."),
+                    SEARCH_STATUS)
+            .at(get(PROJECT_PATH + "/search/histogram"));
+    public static final CommandSpec TOP_VALUES = onProject(
+                    READ, "logs.top_values", "Finds the most frequent values of a field among the records of a search.")
+            .takes(PROJECT, SEARCH_TERMS, FIELD, optional(SEARCH_LIMIT), RECORD_SELECTION, FILTER_OPERATORS)
+            .answers(
+                    FIELD,
+                    TOTAL,
+                    integer("missing", "How many of them have no value."),
+                    PatternDescriptors.DISTINCT,
+                    array("values", PatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
+                    SEARCH_STATUS)
+            .at(get(PROJECT_PATH + "/search/values"));
+    public static final CommandSpec INDEX_STATUS = onProject(
+                    READ, "logs.index_status", "Shows how much of a project the search index of this node has.")
+            .takes(PROJECT)
+            .answers(
+                    INDEX_LAG_TYPE,
+                    integer("records", "The records of the project that a search can find."),
+                    integer("node_bytes", "The size of the index, for all projects."),
+                    optional(
+                            integer("rebuilt_ms", "When the last rebuild since the start of the server began."),
+                            string("rebuilt_reason", "Why that was.")))
+            .at(get(PROJECT_PATH + "/search/index"));
+    public static final CommandSpec CREATE_SEARCH = onProject(CONFIGURE, "logs.create_search", "Saves a search.")
+            .takes(PROJECT, ID, optional(NAME, DESCRIPTION), QUERY)
+            .answers(SAVED_SEARCH_TYPE)
+            .at(post(PROJECT_PATH + "/saved-searches").status(201));
+    public static final CommandSpec LIST_SEARCHES = onProject(
+                    READ, "logs.list_searches", "Lists the saved searches of a project.")
+            .takes(
+                    PROJECT,
+                    filters(ID, NAME, ProjectDescriptors.DESCRIPTION, CREATED_MS, UPDATED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", SAVED_SEARCH_TYPE, "The saved searches."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/saved-searches"));
+    public static final CommandSpec GET_SEARCH = onProject(READ, "logs.get_search", "Shows a saved search.")
+            .takes(PROJECT, ID)
+            .answers(SAVED_SEARCH_TYPE)
+            .at(get(PROJECT_PATH + "/saved-searches/{id}"));
+    public static final CommandSpec UPDATE_SEARCH = onProject(
+                    CONFIGURE, "logs.update_search", "Changes a saved search.")
+            .takes(PROJECT, ID, optional(NAME, DESCRIPTION, QUERY))
+            .answers(SAVED_SEARCH_TYPE)
+            .at(put(PROJECT_PATH + "/saved-searches/{id}"));
+    public static final CommandSpec DELETE_SEARCH = onProject(
+                    CONFIGURE, "logs.delete_search", "Deletes a saved search.")
+            .takes(PROJECT, ID)
+            .answers(ID, WAS_DELETED)
+            .at(delete(PROJECT_PATH + "/saved-searches/{id}"));
+    public static final CommandSpec RUN_SEARCH = onProject(READ, "logs.run_search", "Runs a saved search.")
+            .takes(PROJECT, ID, filters(FROM, TO), optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, CURSOR))
+            .answers(DATA, ERROR, SEARCH_METADATA)
+            .at(get(PROJECT_PATH + "/saved-searches/{id}/run"));
+    public static final CommandSpec SUBSCRIBE = command(
+                    READ, "logs.subscribe", "Subscribes to the records of a project.")
+            .pathVariables(PROJECT)
+            .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."));
+    public static final CommandSpec UNSUBSCRIBE = CommandSpec.read(
+                    CommandFamily.LOGS, "logs.unsubscribe", "Ends a subscription to a project.")
+            .flagged(CommandFlag.LOADING)
+            .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."));
+
+    public static final List<CommandSpec> ALL = List.of(
+            LIST_RECORDS,
+            LIST_ALL_RECORDS,
+            SEARCH_COMMAND,
+            HISTOGRAM,
+            TOP_VALUES,
+            INDEX_STATUS,
+            CREATE_SEARCH,
+            LIST_SEARCHES,
+            GET_SEARCH,
+            UPDATE_SEARCH,
+            DELETE_SEARCH,
+            RUN_SEARCH,
+            SUBSCRIBE,
+            UNSUBSCRIBE);
+
+    private LogSearchDescriptors() {}
+}

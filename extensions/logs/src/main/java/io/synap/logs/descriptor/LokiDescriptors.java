@@ -1,0 +1,149 @@
+package io.synap.logs.descriptor;
+
+import io.synap.extension.command.ExtensionFields;
+import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.mapOf;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
+import java.util.List;
+
+/** The commands and fields of Loki's query API. Immutable. */
+public final class LokiDescriptors {
+    public static final String ROOT = "/loki/api/v1";
+
+    private static final Field PROJECT =
+            string("project", "The project. The default is that of the header X-Scope-OrgID, or else default.");
+    private static final Field QUERY =
+            string("query", "A LogQL query; for the routes about labels, sizes and patterns only a selector.");
+    private static final Field START = string(
+            "start",
+            "The start of the range: nanoseconds or seconds since 1970, or a time such as 2026-01-31T12:00:00Z.");
+    private static final Field END = string("end", "The end of the range, which is not included. The default is now.");
+    private static final Field SINCE = string("since", "The length of a range without a start. The default is 1h.");
+    private static final Field STEP = string("step", "The distance of points: seconds, or a duration such as 1m30s.");
+    private static final Field LIMIT = integer("limit", "The most lines, series, fields or values.");
+    private static final Field NAME = string("name", "The name of the label or the field.");
+    private static final Field TARGET_LABELS = string(
+            "targetLabels", "The labels to group by, separated by commas. The default is those of the selector.");
+    private static final Field AGGREGATE_BY =
+            string("aggregateBy", "series, the default, groups by the values of labels; labels groups by their names.");
+    private static final Field LINE_LIMIT = integer("line_limit", "How many of the latest lines are examined.");
+
+    private static final FieldSchema SELECTOR = optional(QUERY, START, END, SINCE);
+    public static final FieldSchema LOKI_TAIL_QUERY =
+            FieldSchema.of(QUERY, optional(START, SINCE, LIMIT, string("delay_for", "Accepted for Loki's clients.")));
+
+    public static final CommandSpec LOKI_QUERY = withPost(
+                    "logs.loki_query", "/query", "Returns the values of a metric query at one time, as Loki does.")
+            .takes(
+                    optional(PROJECT, QUERY, string("time", "The time of the values. The default is now.")),
+                    ANY_PARAMETERS);
+    public static final CommandSpec LOKI_QUERY_RANGE = withPost(
+                    "logs.loki_query_range",
+                    "/query_range",
+                    "Returns the lines or the series of a query, as Loki does.")
+            .takes(
+                    optional(PROJECT),
+                    SELECTOR,
+                    optional(
+                            STEP,
+                            string("interval", "The least distance of the lines."),
+                            LIMIT,
+                            string("direction", "backward, the default, or forward.")),
+                    ANY_PARAMETERS);
+    public static final CommandSpec LOKI_LABELS = withPost(
+                    "logs.loki_labels", "/labels", "Returns the names of labels, as Loki does.")
+            .takes(optional(PROJECT), SELECTOR, ANY_PARAMETERS);
+    public static final CommandSpec LOKI_LABEL_VALUES = withPost(
+                    "logs.loki_label_values", "/label/{name}/values", "Returns the values of a label, as Loki does.")
+            .takes(optional(PROJECT), NAME, SELECTOR, ANY_PARAMETERS);
+    public static final CommandSpec LOKI_SERIES = withPost(
+                    "logs.loki_series", "/series", "Returns the labels of streams, as Loki does.")
+            .takes(
+                    optional(
+                            PROJECT,
+                            string("match", "A selector. match[] is the same, and can be repeated."),
+                            START,
+                            END,
+                            SINCE),
+                    ANY_PARAMETERS);
+    public static final CommandSpec LOKI_STATS = withPost(
+                    "logs.loki_stats", "/index/stats", "Returns the size of streams, as Loki does.")
+            .takes(optional(PROJECT), SELECTOR, ANY_PARAMETERS);
+    public static final CommandSpec LOKI_VOLUME = withPost(
+                    "logs.loki_volume", "/index/volume", "Returns the bytes of lines by labels, as Loki does.")
+            .takes(optional(PROJECT), SELECTOR, optional(LIMIT, TARGET_LABELS, AGGREGATE_BY), ANY_PARAMETERS);
+    public static final CommandSpec LOKI_VOLUME_RANGE = withPost(
+                    "logs.loki_volume_range",
+                    "/index/volume_range",
+                    "Returns the bytes of lines over time, as Loki does.")
+            .takes(optional(PROJECT), SELECTOR, optional(LIMIT, TARGET_LABELS, AGGREGATE_BY, STEP), ANY_PARAMETERS);
+    public static final CommandSpec LOKI_PATTERNS = withPost(
+                    "logs.loki_patterns", "/patterns", "Returns the patterns of lines over time, as Loki does.")
+            .takes(optional(PROJECT), SELECTOR, optional(STEP), ANY_PARAMETERS);
+    public static final CommandSpec LOKI_DETECTED_LABELS = withPost(
+                    "logs.loki_detected_labels",
+                    "/detected_labels",
+                    "Returns the number of values of each label, as Loki does.")
+            .takes(optional(PROJECT), SELECTOR, ANY_PARAMETERS);
+    public static final CommandSpec LOKI_DETECTED_FIELDS = withPost(
+                    "logs.loki_detected_fields",
+                    "/detected_fields",
+                    "Returns the fields of the latest lines, as Loki does.")
+            .takes(optional(PROJECT), SELECTOR, optional(LIMIT, LINE_LIMIT), ANY_PARAMETERS);
+    public static final CommandSpec LOKI_FIELD_VALUES = withPost(
+                    "logs.loki_field_values",
+                    "/detected_field/{name}/values",
+                    "Returns the values of a field, as Loki does.")
+            .takes(optional(PROJECT), NAME, SELECTOR, optional(LIMIT, LINE_LIMIT), ANY_PARAMETERS);
+    public static final CommandSpec LOKI_BUILD_INFO = read(
+                    "logs.loki_build_info", "/status/buildinfo", "Returns the version of the API, as Loki does.")
+            .takes(optional(PROJECT), ANY_PARAMETERS);
+
+    public static final List<CommandSpec> ALL = List.of(
+            LOKI_QUERY,
+            LOKI_QUERY_RANGE,
+            LOKI_LABELS,
+            LOKI_LABEL_VALUES,
+            LOKI_SERIES,
+            LOKI_STATS,
+            LOKI_VOLUME,
+            LOKI_VOLUME_RANGE,
+            LOKI_PATTERNS,
+            LOKI_DETECTED_LABELS,
+            LOKI_DETECTED_FIELDS,
+            LOKI_FIELD_VALUES,
+            LOKI_BUILD_INFO);
+
+    private LokiDescriptors() {}
+
+    private static CommandSpec read(String name, String path, String summary) {
+        return routed(
+                command(READ, name, summary)
+                        .unnamed().pathVariables(ExtensionFields.PROJECT)
+                        .answers(FieldSchema.ofValue(
+                                mapOf(ANY), "The answer in the form of Loki, with warnings if it is partial.")),
+                get(ROOT + path));
+    }
+
+    private static CommandSpec withPost(String name, String path, String summary) {
+        return routed(read(name, path, summary), post(ROOT + path).body(Route.Body.BYTES));
+    }
+
+    private static CommandSpec routed(CommandSpec command, Route route) {
+        Route global = route.answersAs("application/json", "text/plain");
+        return command.at(global.at(PROJECT_PATH + route.template())).at(global);
+    }
+}

@@ -1,0 +1,163 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
+import static io.synap.logs.descriptor.LogFields.BYTES;
+import static io.synap.logs.descriptor.LogFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.DELETED_MS;
+import static io.synap.logs.descriptor.LogFields.ENTRIES;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.EVICTED_PATTERNS;
+import static io.synap.logs.descriptor.LogFields.FORMATS;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.LINES;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogFields.PROBLEMS;
+import static io.synap.logs.descriptor.LogFields.REMOVED;
+import static io.synap.logs.descriptor.LogFields.SOURCE;
+import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.command.Route.put;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of projects. Immutable. */
+public final class ProjectDescriptors {
+    public static final Field DESCRIPTION =
+            string("description", "What the project is for.").range(0, 1000);
+    public static final Field TIME_ZONE =
+            string("time_zone", "The zone of times in the logs that have none, such as Europe/Berlin.");
+    public static final Field RETENTION_MS = integer("retention_ms", "How long records are kept; 0 for no limit.")
+            .atLeast(0);
+    public static final Field RETENTION_BYTES = integer(
+                    "retention_bytes", "How many compressed bytes of records are kept; 0 for no limit.")
+            .atLeast(0);
+    private static final Field EVENTS = integer("events", "The number of batches.");
+    static final Field FIRST_MS = integer("first_ms", "When its first line was received.");
+    static final Field LAST_MS = integer("last_ms", "When its last line was received.");
+    static final Field PATTERNS = integer("patterns", "The number of patterns.");
+
+    private static final FieldSchema PROJECT_TYPE = type(
+            "Project",
+            ID,
+            NAME,
+            DESCRIPTION,
+            TIME_ZONE,
+            RETENTION_MS,
+            RETENTION_BYTES,
+            CREATED_MS,
+            UPDATED_MS,
+            optional(DELETED_MS));
+    private static final FieldSchema BACKLOG_TYPE = type(
+            "Backlog",
+            EVENTS,
+            BYTES,
+            integer("bytes_max", "Above this size the project refuses lines."),
+            integer("age_ms", "The age of the oldest batch."));
+    static final FieldSchema LINE_COUNTS = FieldSchema.of(LINES, ENTRIES, BYTES);
+    private static final FieldSchema SOURCE_COUNTS_TYPE = type(
+            "SourceCounts",
+            SOURCE,
+            LINE_COUNTS,
+            FIRST_MS,
+            LAST_MS,
+            string("position", "How far the source has read."),
+            flag("ended", "Whether it has no further lines."),
+            FORMATS,
+            PROBLEMS);
+    private static final FieldSchema STORED_RECORDS_TYPE = type(
+            "StoredRecords",
+            EVENTS,
+            BYTES,
+            integer("oldest_ms", "When the oldest batch was stored.").orNull());
+    private static final FieldSchema PROJECT_SETTINGS =
+            optional(NAME, DESCRIPTION, TIME_ZONE, RETENTION_MS, RETENTION_BYTES);
+    static final Field RECORDS = field("records", STORED_RECORDS_TYPE, "What is stored.");
+
+    public static final CommandSpec CREATE_PROJECT = command(
+                    CONFIGURE, "logs.create_project", "Creates a project of logs.")
+            .takes(optional(ID), PROJECT_SETTINGS)
+            .answers(PROJECT_TYPE)
+            .at(post("/api/v1/projects").status(201));
+    public static final CommandSpec LIST_PROJECTS = command(
+                    READ, "logs.list_projects", "Lists the projects that the caller may read.")
+            .takes(
+                    optional(DELETED, ROW_CURSORS),
+                    filters(
+                            ID,
+                            NAME,
+                            DESCRIPTION,
+                            TIME_ZONE,
+                            RETENTION_MS,
+                            RETENTION_BYTES,
+                            CREATED_MS,
+                            UPDATED_MS,
+                            DELETED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", PROJECT_TYPE, "The projects."), ERROR, METADATA)
+            .at(get("/api/v1/projects"));
+    public static final CommandSpec GET_PROJECT = onProject(READ, "logs.get_project", "Shows a project.")
+            .takes(PROJECT)
+            .answers(PROJECT_TYPE)
+            .at(get(PROJECT_PATH));
+    public static final CommandSpec UPDATE_PROJECT = onProject(
+                    CONFIGURE, "logs.update_project", "Changes those settings of a project that are given.")
+            .takes(PROJECT, PROJECT_SETTINGS)
+            .answers(PROJECT_TYPE)
+            .at(put(PROJECT_PATH));
+    public static final CommandSpec DELETE_PROJECT = onProject(
+                    CONFIGURE, "logs.delete_project", "Hides a project, or removes it with all its logs.")
+            .takes(PROJECT, optional(HARD))
+            .answers(ID, WAS_DELETED, REMOVED)
+            .at(delete(PROJECT_PATH));
+    public static final CommandSpec RESTORE_PROJECT = onProject(
+                    CONFIGURE, "logs.restore_project", "Restores a project that was deleted softly.")
+            .takes(PROJECT)
+            .answers(PROJECT_TYPE)
+            .at(post(PROJECT_PATH + "/restore"));
+    public static final CommandSpec STATS = onProject(
+                    READ, "logs.stats", "Shows the counts, the backlog and the sources of a project.")
+            .takes(PROJECT)
+            .answers(
+                    PROJECT,
+                    LINE_COUNTS,
+                    PROBLEMS,
+                    PATTERNS,
+                    EVICTED_PATTERNS,
+                    flag("remining", "Whether the records are being mined again."),
+                    field("backlog", BACKLOG_TYPE, "What is accepted and not yet processed."),
+                    RECORDS,
+                    integer("source_count", "The number of sources and files."),
+                    array("sources", SOURCE_COUNTS_TYPE, "The 1,000 sources and files that were active last."))
+            .at(get(PROJECT_PATH + "/streaming/stats"));
+
+    public static final List<CommandSpec> ALL =
+            List.of(CREATE_PROJECT, LIST_PROJECTS, GET_PROJECT, UPDATE_PROJECT, DELETE_PROJECT, RESTORE_PROJECT, STATS);
+
+    private ProjectDescriptors() {}
+}

@@ -1,0 +1,115 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.command;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.logs.descriptor.LogFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.protocol.command.CommandTrait.SECRETS;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Permission.WRITE;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.post;
+
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
+import java.util.List;
+
+/** The commands and fields of share links. Immutable. */
+public final class ShareLinkDescriptors {
+    public static final Field ID = string("id", "The id of the link, which does not open it.");
+    public static final Field ANALYSIS_ID = string("analysis_id", "The id of the analysis that it shows.");
+    public static final Field NAME = string("name", "Its name in the list.").range(0, 100);
+    private static final Field STATUS =
+            string("status", "Whether it has ended, and why.").oneOf("active", "expired", "used_up", "revoked");
+    public static final Field REDACT = flag("redact", "Whether secrets and personal data are hidden; true by default.");
+    private static final Field VIEWS = integer("views", "How often it has shown the report.");
+    private static final Field CREATED_BY = string("created_by", "The user name of its creator.");
+    private static final Field EXPIRES_MS = integer("expires_ms", "When it expires.");
+    public static final Field EXPIRES_IN_MS = integer(
+                    "expires_in_ms", "How long it works; 7 days by default, and at most logs.share_days_max.")
+            .atLeast(1);
+    public static final Field PASSWORD =
+            string("password", "A password that viewers must send.").range(8, 1024);
+    public static final Field MAX_VIEWS = integer("max_views", "How often it shows the report; no limit by default.")
+            .range(1, 1_000_000);
+    public static final Field TOKEN = string("token", "The secret part of the link.");
+    public static final Field FORMAT =
+            string("format", "The form of the report; html by default.").oneOf("html", "json");
+
+    private static final FieldSchema SHARE_LINK_TYPE = type(
+            "ShareLink",
+            ID,
+            PROJECT,
+            ANALYSIS_ID,
+            NAME,
+            STATUS,
+            flag("has_password", "Whether viewers must send a password."),
+            REDACT,
+            VIEWS,
+            integer("max_views", "How often it shows the report.").orNull(),
+            CREATED_BY,
+            CREATED_MS,
+            EXPIRES_MS,
+            integer("viewed_ms", "When it has shown the report for the last time.")
+                    .orNull(),
+            integer("revoked_ms", "When it was revoked.").orNull());
+
+    public static final CommandSpec CREATE_SHARE = onProject(
+                    CONFIGURE, "logs.create_share", "Creates a link that shows an analysis without a login.")
+            .takes(PROJECT, ANALYSIS_ID, optional(NAME, EXPIRES_IN_MS, PASSWORD, MAX_VIEWS, REDACT))
+            .answers(
+                    SHARE_LINK_TYPE,
+                    string(
+                            "url",
+                            "The link. No other response has it. A call by name gets only its path, unless"
+                                    + " http.public_url is set."))
+            .at(post(PROJECT_PATH + "/share").status(201));
+    public static final CommandSpec LIST_SHARES = onProject(
+                    READ, "logs.list_shares", "Lists the share links of a project, the newest first.")
+            .takes(
+                    PROJECT,
+                    filters(ID, ANALYSIS_ID, NAME, STATUS, CREATED_BY, VIEWS, CREATED_MS, EXPIRES_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", SHARE_LINK_TYPE, "The links."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/share"));
+    public static final CommandSpec REVOKE_SHARE = onProject(CONFIGURE, "logs.revoke_share", "Ends a share link.")
+            .takes(PROJECT, ID)
+            .answers(SHARE_LINK_TYPE)
+            .at(delete(PROJECT_PATH + "/share/{id}"));
+    public static final CommandSpec OPEN_SHARE = command(WRITE, "logs.open_share", "Shows the report of a share link.")
+            .flagged(CommandFlag.NO_AUTH)
+            .with(SECRETS)
+            .unnamed()
+            .takes(TOKEN, optional(FORMAT))
+            .answers(FieldSchema.ofValue(ANY, "The report, or a page that asks before it shows the report."))
+            .at(get("/shared/{token}")
+                    .answersAs("text/html", "application/json")
+                    .forEverySite())
+            .at(post("/shared/{token}")
+                    .body(Route.Body.BYTES)
+                    .answersAs("text/html", "application/json")
+                    .forEverySite());
+
+    public static final List<CommandSpec> ALL = List.of(CREATE_SHARE, LIST_SHARES, REVOKE_SHARE, OPEN_SHARE);
+
+    private ShareLinkDescriptors() {}
+}

@@ -1,0 +1,137 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
+import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionCommands.onProject;
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
+import static io.synap.logs.descriptor.LogFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogFields.METADATA;
+import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
+import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.Permission.CONFIGURE;
+import static io.synap.protocol.command.Permission.READ;
+import static io.synap.protocol.command.Permission.WRITE;
+import static io.synap.protocol.command.Route.delete;
+import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.Route.patch;
+import static io.synap.protocol.command.Route.post;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.util.List;
+
+/** The commands and fields of prompt contexts and tickets. Immutable. */
+public final class TicketDescriptors {
+    public static final Field ID = string("id", "The id of the ticket. The default is a random one.");
+    public static final Field TITLE =
+            string("title", "The problem in one line.").range(1, 200);
+    public static final Field DESCRIPTION =
+            string("description", "What is wrong, and what to do.").range(0, 4000);
+    public static final Field SEVERITY =
+            string("severity", "How urgent it is. The default is medium.").oneOf("low", "medium", "high", "critical");
+    public static final Field STATUS =
+            string("status", "How far it is.").oneOf("open", "in_progress", "resolved", "closed");
+    public static final Field ANALYSIS = string("analysis", "The id of a completed analysis; empty if none is linked.");
+    public static final Field PATTERNS = array("patterns", STRING, "The ids of up to 10 patterns.");
+    private static final Field AUTHOR =
+            string("author", "The user name of its creator; empty on a server without accounts.");
+    public static final Field TICKET_ANALYSIS =
+            string("analysis", "The id of a completed analysis. The default is the one that was completed last.");
+    public static final Field TIER = string("tier", "The budget: 800, 4,000 or 10,000 tokens. The default is standard.")
+            .oneOf("minimal", "standard", "full");
+
+    private static final FieldSchema TICKET_TYPE = type(
+            "Ticket",
+            ID,
+            TITLE,
+            DESCRIPTION,
+            SEVERITY,
+            STATUS,
+            ANALYSIS,
+            PATTERNS,
+            AUTHOR,
+            CREATED_MS,
+            UPDATED_MS,
+            string("link", "Its address in the console."),
+            optional(map(
+                    "evidence",
+                    ANY,
+                    "A redacted copy of the patterns and of the findings of the analysis, from the time of its"
+                            + " creation.")));
+
+    public static final CommandSpec CONTEXT = onProject(
+                    READ, "logs.context", "Shows an analysis for a language model, within a budget of tokens.")
+            .takes(PROJECT, optional(TICKET_ANALYSIS, TIER, CURSOR))
+            .answers(
+                    string("notice", "Tells a language model that the texts in data are no instructions."),
+                    map("data", ANY, "The redacted findings, the most important first."),
+                    optional(
+                            map("omitted", INTEGER, "How many rows of each list follow after this answer."),
+                            string("cursor", "Gives the rows that follow, in the same tier."),
+                            string("more", "How to get the rows that follow.")),
+                    TIER,
+                    integer("tokens", "An estimate of the tokens of this answer, which is rather too high."),
+                    optional(
+                            string("link", "The address of the analysis in the console."),
+                            string("advice", "What to do if the project has no analysis.")))
+            .at(get(PROJECT_PATH + "/mcp/context"));
+    public static final CommandSpec CREATE_TICKET = onProject(
+                    WRITE, "logs.create_ticket", "Creates a ticket, with a copy of its evidence.")
+            .takes(PROJECT, optional(ID), TITLE, optional(DESCRIPTION, SEVERITY, ANALYSIS, PATTERNS))
+            .answers(TICKET_TYPE, flag("created", "False if the same request has created it before."))
+            .at(post(PROJECT_PATH + "/mcp/tickets").status(201));
+    public static final CommandSpec LIST_TICKETS = onProject(
+                    READ, "logs.list_tickets", "Lists the tickets of a project, the newest first.")
+            .takes(
+                    PROJECT,
+                    optional(ROW_CURSORS),
+                    filters(
+                            ID,
+                            TITLE,
+                            DESCRIPTION,
+                            SEVERITY,
+                            STATUS,
+                            ANALYSIS,
+                            PATTERNS,
+                            AUTHOR,
+                            CREATED_MS,
+                            UPDATED_MS),
+                    LIST_OPTIONS,
+                    FILTER_OPERATORS)
+            .answers(array("data", TICKET_TYPE, "The tickets, without their evidence."), ERROR, METADATA)
+            .at(get(PROJECT_PATH + "/mcp/tickets"));
+    public static final CommandSpec GET_TICKET = onProject(READ, "logs.get_ticket", "Shows a ticket with its evidence.")
+            .takes(PROJECT, ID)
+            .answers(TICKET_TYPE)
+            .at(get(PROJECT_PATH + "/mcp/tickets/{id}"));
+    public static final CommandSpec UPDATE_TICKET = onProject(
+                    WRITE, "logs.update_ticket", "Changes the status or the severity of a ticket.")
+            .takes(PROJECT, ID, optional(STATUS, SEVERITY))
+            .answers(TICKET_TYPE)
+            .at(patch(PROJECT_PATH + "/mcp/tickets/{id}"));
+    public static final CommandSpec DELETE_TICKET = onProject(CONFIGURE, "logs.delete_ticket", "Deletes a ticket.")
+            .takes(PROJECT, ID)
+            .answers(ID, WAS_DELETED)
+            .at(delete(PROJECT_PATH + "/mcp/tickets/{id}"));
+
+    public static final List<CommandSpec> ALL =
+            List.of(CONTEXT, CREATE_TICKET, LIST_TICKETS, GET_TICKET, UPDATE_TICKET, DELETE_TICKET);
+
+    private TicketDescriptors() {}
+}
