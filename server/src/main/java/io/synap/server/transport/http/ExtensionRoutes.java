@@ -13,7 +13,6 @@ import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -21,7 +20,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The routes that the commands of extensions declare. Confined to one event loop. */
-final class ExtensionRoutes {
+public final class ExtensionRoutes {
     private static final Set<String> CREDENTIALS =
             Set.of("authorization", "proxy-authorization", "cookie", "x-synap-member");
 
@@ -53,19 +52,17 @@ final class ExtensionRoutes {
         }
     }
 
-    ExtensionRoutes(ExtensionDispatcher calls) {
+    public ExtensionRoutes(ExtensionDispatcher calls) {
         this.calls = calls;
     }
 
-    public List<HttpRoute> routes() {
-        List<HttpRoute> routes = new ArrayList<>();
+    public void addTo(HttpRoutes routes) {
         for (CommandSpec command : ExtensionRegistry.commands()) {
             for (Route route : command.routes()) {
                 List<String> variables = route.variables();
-                routes.add(new HttpRoute(command, route, exchange -> execute(command, variables, exchange)));
+                routes.add(route, exchange -> execute(command, variables, exchange));
             }
         }
-        return routes;
     }
 
     private void execute(CommandSpec command, List<String> variables, HttpServerExchange exchange) {

@@ -22,8 +22,7 @@ import java.util.stream.Stream;
  * types from a glossary, whose format is described in {@code openapi/fields.txt}. Not changed after its construction.
  */
 final class OpenApiGlossary {
-    private static final List<String> FILES = List.of(
-            "fields", "fields-collections", "fields-messages", "fields-mcp", "fields-performance", "fields-server");
+    private static final List<String> FILES = List.of("fields");
     private static final String EVERYWHERE = "*";
     private static final String ANY = "any";
 
