@@ -11,6 +11,7 @@ import io.synap.replication.log.LogCapacity;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
+import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
@@ -245,7 +246,7 @@ final class AdminOperations {
         facts.put(
                 "aof_last_write_status",
                 persistence.log().failed() || persistence.log().capacity() != LogCapacity.ENOUGH ? "err" : "ok");
-        facts.put("aof_current_size", StorageGauges.logBytes(persistence));
+        facts.put("aof_current_size", PersistenceMetrics.logBytes(persistence));
         facts.put("synap_history", persistence.history().id());
         facts.put("synap_log_fsyncs", persistence.log().syncs());
         return facts;

@@ -8,6 +8,7 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationSecret;
 import io.synap.server.cluster.membership.ClusterMembership;
+import io.synap.server.cluster.membership.ClusterMetrics;
 import io.synap.server.cluster.membership.MemberFullSync;
 import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.cluster.sharding.GroupRpcServer;

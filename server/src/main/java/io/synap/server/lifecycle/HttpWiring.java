@@ -19,14 +19,14 @@ import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.admin.HttpConnectionRegistry;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.KvOperationLabel;
+import io.synap.server.core.commandstats.KvStatusLabel;
 import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.metrics.ExpositionFormat;
-import io.synap.server.core.metrics.HttpRouteMetrics;
-import io.synap.server.core.metrics.KvOperationLabel;
-import io.synap.server.core.metrics.KvStatusLabel;
-import io.synap.server.core.metrics.SseStreamMetrics;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.performance.PerformanceMonitor;
@@ -45,19 +45,21 @@ import io.synap.server.lifecycle.extension.LogAnalysisService;
 import io.synap.server.lifecycle.family.CommandServices;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.http.HttpLimits;
-import io.synap.server.transport.http.HttpMetricsRecorder;
+import io.synap.server.transport.http.HttpMetrics;
 import io.synap.server.transport.http.OriginGuard;
 import io.synap.server.transport.http.SubscriptionTransport;
 import io.synap.server.transport.http.TrustedProxies;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
 import io.synap.server.transport.mcp.McpRoutes;
 import io.synap.server.transport.mcp.McpSettings;
+import io.synap.server.transport.mcp.McpToolMetrics;
 import io.synap.server.transport.resp.RespClientIdentity;
 import io.synap.server.transport.resp.RespServer;
 import io.synap.server.transport.sse.SseLimits;
-import io.synap.server.transport.sse.SseMetricsRecorder;
 import io.synap.server.transport.sse.SseRoutes;
+import io.synap.server.transport.sse.SseStreamMetrics;
 import io.synap.server.transport.websocket.WebSocketEndpoint;
+import io.synap.server.transport.websocket.WebSocketMetrics;
 import io.synap.server.transport.websocket.WebSocketSettings;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -86,6 +88,11 @@ final class HttpWiring implements ServerAdmin {
     private final NodeStorage storage;
     private final AdminOperations operations;
     private final Telemetry telemetry;
+    private final CommandMetrics commandMetrics;
+    private final HttpMetrics httpMetrics = new HttpMetrics();
+    private final WebSocketMetrics webSocketMetrics = new WebSocketMetrics();
+    private final SseStreamMetrics sseMetrics = new SseStreamMetrics();
+    private final McpToolMetrics mcpMetrics = new McpToolMetrics();
     private final ChangeFeed changes;
     private final PubSubService pubSub;
     private final RespServer resp;
@@ -97,6 +104,7 @@ final class HttpWiring implements ServerAdmin {
             NodeStorage storage,
             AdminOperations operations,
             Telemetry telemetry,
+            CommandMetrics commandMetrics,
             ChangeFeed changes,
             PubSubService pubSub,
             RespServer resp,
@@ -112,6 +120,8 @@ final class HttpWiring implements ServerAdmin {
         this.telemetry = telemetry;
         this.pubSub = pubSub;
         this.resp = resp;
+        this.commandMetrics = commandMetrics;
+        List.of(httpMetrics, webSocketMetrics, sseMetrics, mcpMetrics).forEach(telemetry::add);
     }
 
     /** What commands use, on every transport. */
@@ -132,7 +142,7 @@ final class HttpWiring implements ServerAdmin {
                         config.limits().scanCountMax(),
                         CommandLimits.DEFAULTS.replyBytesMax()),
                 RespWiring.streams(config),
-                QueueWiring.limits(config),
+                RespWiring.queues(config),
                 topicLimits(),
                 changes,
                 rooms,
@@ -161,8 +171,8 @@ final class HttpWiring implements ServerAdmin {
                 new TrustedProxies(http.trustedProxies()),
                 services,
                 limits(http),
-                new Metrics(telemetry),
-                new CommandMetricsWiring(telemetry, tracing),
+                httpMetrics,
+                new CommandMetricsRecorder(commandMetrics, tracing),
                 new RequestIdGenerator(),
                 Stream.concat(live().stream(), HookWiring.of(config, telemetry).stream())
                         .toList(),
@@ -173,16 +183,15 @@ final class HttpWiring implements ServerAdmin {
         SseLimits events = events(config.sse());
         WebSocketSettings sockets = webSockets(config.websocket());
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
-        SseMetricsRecorder metrics = new SseCounters(telemetry.sse());
+
         LogAnalysisSettings logs = LogAnalysisWiring.settings(config, 0, Optional.empty());
         McpSettings tools =
                 new McpSettings(config.logs().enabled(), logs.links().publicUrl(), logs.redaction());
         McpLongPollRegistry waits = new McpLongPollRegistry();
         return List.of(
-                loop -> new SseRoutes(loop, events, metrics),
-                loop -> new McpRoutes(loop, ServerVersion.current(), tools, telemetry.mcp()::record, waits),
-                loop -> new WebSocketEndpoint(
-                        loop, sockets, buffers, new WebSocketMetricsWiring(telemetry.newWebSocketCounters())));
+                loop -> new SseRoutes(loop, events, sseMetrics),
+                loop -> new McpRoutes(loop, ServerVersion.current(), tools, mcpMetrics, waits),
+                loop -> new WebSocketEndpoint(loop, sockets, buffers, webSocketMetrics.newCounters()));
     }
 
     private long stallMillis() {
@@ -315,12 +324,12 @@ final class HttpWiring implements ServerAdmin {
 
     @Override
     public KvCounts kvCounts() {
-        long hits = telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS);
-        long misses = telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS);
+        long hits = commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS);
+        long misses = commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS);
         return new KvCounts(
                 hits + misses,
-                telemetry.kvOperations(KvOperationLabel.SET, KvStatusLabel.SUCCESS),
-                telemetry.kvOperations(KvOperationLabel.DELETE, KvStatusLabel.SUCCESS),
+                commandMetrics.kvOperations(KvOperationLabel.SET, KvStatusLabel.SUCCESS),
+                commandMetrics.kvOperations(KvOperationLabel.DELETE, KvStatusLabel.SUCCESS),
                 hits,
                 misses);
     }
@@ -442,51 +451,5 @@ final class HttpWiring implements ServerAdmin {
     private static final class Scrapes {
         static final Executor EXECUTOR = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("synap-metrics").daemon().factory());
-    }
-
-    private static final class Metrics implements HttpMetricsRecorder {
-        private final Telemetry telemetry;
-
-        Metrics(Telemetry telemetry) {
-            this.telemetry = telemetry;
-        }
-
-        @Override
-        public RouteCounter route(String method, String template) {
-            HttpRouteMetrics route = telemetry.http().route(method, template);
-            return route::record;
-        }
-
-        @Override
-        public void connectionOpened() {
-            telemetry.http().connectionOpened();
-        }
-
-        @Override
-        public void connectionClosed() {
-            telemetry.http().connectionClosed();
-        }
-    }
-
-    private record SseCounters(SseStreamMetrics figures) implements SseMetricsRecorder {
-        @Override
-        public void opened() {
-            figures.opened();
-        }
-
-        @Override
-        public void closed() {
-            figures.closed();
-        }
-
-        @Override
-        public void sent(int events) {
-            figures.sent(events);
-        }
-
-        @Override
-        public void slow() {
-            figures.slow();
-        }
     }
 }

@@ -2,17 +2,21 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.commandstats.CommandMetricLabels;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.KvCounters;
+import io.synap.server.core.commandstats.KvOperationLabel;
+import io.synap.server.core.commandstats.KvStatusLabel;
+import io.synap.server.core.commandstats.KvTimer;
+import io.synap.server.core.commandstats.ResourceBatchCounters;
+import io.synap.server.core.commandstats.ResourceMetricFamily;
+import io.synap.server.core.commandstats.ResourceStatusLabel;
+import io.synap.server.core.commandstats.StreamEventCounters;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.metrics.EventLoopCounters;
-import io.synap.server.core.metrics.KvCounters;
-import io.synap.server.core.metrics.KvOperationLabel;
-import io.synap.server.core.metrics.KvStatusLabel;
-import io.synap.server.core.metrics.KvTimer;
-import io.synap.server.core.metrics.ResourceMetricFamily;
-import io.synap.server.core.metrics.ResourceStatusLabel;
 import io.synap.server.core.metrics.RespCounter;
-import io.synap.server.core.metrics.StreamEventCounters;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.RespMetrics;
+import io.synap.server.core.metrics.TrafficSource;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.transport.resp.RespCommandMetrics;
@@ -44,15 +48,15 @@ final class RespMetricsWiring implements RespCommandMetrics {
 
     private int nameLength;
 
-    RespMetricsWiring(Telemetry telemetry, Tracing tracing) {
+    RespMetricsWiring(RespMetrics transport, CommandMetrics commands, Tracing tracing) {
         this.tracing = tracing;
-        this.counters = telemetry.newKvCounters();
-        this.timer = telemetry.newKvTimer();
-        this.resp = telemetry.newRespCounters();
-        this.queues = new ResourceBatchCounters(telemetry.newNamedCounters(ResourceMetricFamily.QUEUE));
-        this.rooms = new ResourceBatchCounters(telemetry.newNamedCounters(ResourceMetricFamily.STREAM));
-        this.events = telemetry.newEventCounters();
-        this.processing = telemetry.newProcessingTimer();
+        this.counters = commands.newKvCounters();
+        this.timer = commands.newKvTimer();
+        this.resp = transport.newCounters();
+        this.queues = new ResourceBatchCounters(commands.newNamedCounters(ResourceMetricFamily.QUEUE));
+        this.rooms = new ResourceBatchCounters(commands.newNamedCounters(ResourceMetricFamily.STREAM));
+        this.events = commands.newEventCounters();
+        this.processing = commands.newProcessingTimer();
     }
 
     @Override
@@ -183,7 +187,7 @@ final class RespMetricsWiring implements RespCommandMetrics {
 
     @Override
     public void refused(ErrorCode code) {
-        if (Telemetry.isUnavailable(code)) {
+        if (TrafficSource.isUnavailable(code)) {
             resp.add(RespCounter.UNAVAILABLE, 1);
         }
     }

@@ -9,11 +9,12 @@ import io.synap.server.config.RespConfig;
 import io.synap.server.config.ScriptsConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.metrics.KvOperationLabel;
-import io.synap.server.core.metrics.KvStatusLabel;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.KvOperationLabel;
+import io.synap.server.core.commandstats.KvStatusLabel;
 import io.synap.server.core.metrics.ProcessMetrics;
-import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ConnectionLimit;
+import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.ScriptLimits;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.transport.resp.RespAdminOperations;
@@ -36,19 +37,19 @@ final class RespWiring implements RespAdminOperations {
 
     private final RedisConfig names;
     private final AdminOperations operations;
-    private final Telemetry telemetry;
+    private final CommandMetrics commandMetrics;
     private final AccountAuthenticator accounts;
     private final ReplicationAdmin replication;
 
     RespWiring(
             LiveSettings live,
             AdminOperations operations,
-            Telemetry telemetry,
+            CommandMetrics commandMetrics,
             AccountAuthenticator accounts,
             ReplicationAdmin replication) {
         this.replication = replication;
         this.accounts = accounts;
-        this.telemetry = telemetry;
+        this.commandMetrics = commandMetrics;
         this.names = new RedisConfig(live);
         this.operations = operations;
     }
@@ -76,7 +77,7 @@ final class RespWiring implements RespAdminOperations {
                 DirectMemory.of(config).respBytes(),
                 HELD_BATCHES_MAX,
                 streams(config),
-                QueueWiring.limits(config));
+                queues(config));
     }
 
     /** Applies the settings of scripts, and later changes of the settings that can change. */
@@ -120,8 +121,8 @@ final class RespWiring implements RespAdminOperations {
             line.accept("used_memory_rss", ProcessMetrics.residentBytes());
         }
         if (section.equals("stats")) {
-            line.accept("keyspace_hits", telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS));
-            line.accept("keyspace_misses", telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS));
+            line.accept("keyspace_hits", commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS));
+            line.accept("keyspace_misses", commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS));
         }
     }
 
@@ -148,5 +149,11 @@ final class RespWiring implements RespAdminOperations {
     @Override
     public void shutdown(boolean snapshot) {
         operations.shutdown(snapshot);
+    }
+
+    static QueueLimits queues(SynapConfig config) {
+        return new QueueLimits(
+                Math.toIntExact(config.limits().messageBytesMax()),
+                config.limits().queuesMax());
     }
 }

@@ -4,16 +4,18 @@ import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.config.CompletionConfig;
 import io.synap.server.config.PresenceConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.metrics.ResourceMetricFamily;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.metrics.Telemetry;
-import io.synap.server.core.metrics.TopicMetrics;
 import io.synap.server.data.completion.CompletionPublisher;
 import io.synap.server.data.completion.CompletionRoomSettings;
 import io.synap.server.data.completion.OperationRequester;
 import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.stream.RoomSubscriberCounts;
+import io.synap.server.data.stream.StreamGauges;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
+import io.synap.server.data.topic.TopicMetrics;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -23,7 +25,7 @@ import java.util.concurrent.TimeUnit;
  * @param completions must be closed before the log
  */
 record RoomWiring(RoomSubscriptionContext live, CompletionPublisher completions) {
-    static RoomWiring of(SynapConfig config, NodeStorage storage, Telemetry telemetry) {
+    static RoomWiring of(SynapConfig config, NodeStorage storage, Telemetry telemetry, CommandMetrics commands) {
         storage.node().serverRooms().setNamespaces(config.realtime().readNamespaces());
         PresenceConfig presence = config.presence();
         CompletionConfig completion = config.completion();
@@ -56,17 +58,17 @@ record RoomWiring(RoomSubscriptionContext live, CompletionPublisher completions)
                         RespWiring.streams(config),
                         settings,
                         audience,
-                        telemetry.newEventCounters()::appended));
+                        commands.newEventCounters()::appended));
     }
 
     /** Registers the metrics of rooms and topics. */
-    void watch(NodeStorage storage, Telemetry telemetry, int namesMax) {
-        telemetry.add(new TopicMetrics(new TopicGaugeReader(storage.node()), namesMax));
+    void watch(NodeStorage storage, Telemetry telemetry, CommandMetrics commands, int namesMax) {
+        telemetry.add(new TopicMetrics(storage.node(), namesMax));
         telemetry.add(new StreamGauges(
                 storage.engine(),
                 storage.node().time(),
                 live.audience(),
-                name -> telemetry.label(ResourceMetricFamily.STREAM, name),
+                commands.names(ResourceMetricFamily.STREAM)::label,
                 namesMax));
     }
 }

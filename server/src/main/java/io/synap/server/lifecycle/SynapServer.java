@@ -1,10 +1,10 @@
 package io.synap.server.lifecycle;
 
-import io.synap.client.transport.AnswerThread;
 import io.synap.client.transport.Transport;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.cluster.membership.ClusterSettings;
+import io.synap.server.cluster.replica.ReplicationMetrics;
 import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
@@ -13,22 +13,31 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.ResourceMetricFamily;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.EventLoopLagMetrics;
 import io.synap.server.core.metrics.LogAnalysisMetrics;
+import io.synap.server.core.metrics.RespMetrics;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ExpirySweeper;
+import io.synap.server.core.node.SessionMetrics;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.tracing.Tracing;
+import io.synap.server.data.completion.OperationRequester;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
+import io.synap.server.data.feed.ChangeFeedMetrics;
+import io.synap.server.data.kv.KeyspaceMetrics;
 import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.queue.QueueMetrics;
 import io.synap.server.lifecycle.family.CommandServices;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.resp.RespServer;
-import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
@@ -41,9 +50,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,13 +73,14 @@ public final class SynapServer {
     private final TlsWiring tls;
     private final TracingWiring tracing;
     private final Telemetry telemetry;
+    private final CommandMetrics commandMetrics;
+    private final RespMetrics respMetrics = new RespMetrics();
     private final PubSubService pubSub;
     private final RoomWiring rooms;
     private final LogAnalysisWiring logs;
     private final PerformanceWiring performance = new PerformanceWiring();
     private final CountDownLatch end = new CountDownLatch(1);
-    private final FutureTask<Boolean> stop = new FutureTask<>(this::stopAll);
-    private final AtomicBoolean stopping = new AtomicBoolean();
+    private final ShutdownTask shutdown = new ShutdownTask(this::stopAll);
     private @Nullable RespServer resp;
     private @Nullable HttpApiServer http;
     private @Nullable RoomAuditLog audit;
@@ -116,8 +123,9 @@ public final class SynapServer {
                         config.feed().catchUpsMax(),
                         config.feed().pendingBytesMax()));
         this.telemetry = new Telemetry(config.metrics(), config.persistence().dir());
+        this.commandMetrics = new CommandMetrics(config.metrics().namesMax(), OperationRequester.requestRoom(""));
         this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
-        this.rooms = RoomWiring.of(config, storage, telemetry);
+        this.rooms = RoomWiring.of(config, storage, telemetry, commandMetrics);
         this.logs = new LogAnalysisWiring(
                 config,
                 storage.node(),
@@ -244,8 +252,8 @@ public final class SynapServer {
                 storage.node(),
                 control,
                 pubSub,
-                new RespWiring(live, operations, telemetry, opened, copies),
-                () -> new RespMetricsWiring(telemetry, tracing.tracing()));
+                new RespWiring(live, operations, commandMetrics, opened, copies),
+                () -> new RespMetricsWiring(respMetrics, commandMetrics, tracing.tracing()));
         RespWiring.follow(edge, config, live);
         ClusterSettings settings = new ClusterSettings(storage.node(), live);
         resp = edge;
@@ -254,8 +262,8 @@ public final class SynapServer {
                     edge.start(), "resp", config.resp().host(), config.resp().port());
         }
         RaftGroupClient group = ClusterWiring.group(config);
-        HttpWiring wiring =
-                new HttpWiring(config, storage, operations, telemetry, changes, pubSub, edge, copies, group);
+        HttpWiring wiring = new HttpWiring(
+                config, storage, operations, telemetry, commandMetrics, changes, pubSub, edge, copies, group);
         services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service(), monitor);
         logs.open(services, events, vertx, group != null);
         if (config.http().enabled()) {
@@ -278,10 +286,15 @@ public final class SynapServer {
 
     /** Registers the metrics of what exists before the transports. */
     private void watch() {
-        StorageGauges.watch(telemetry, storage, expiry);
+        telemetry.add(commandMetrics);
+        telemetry.add(respMetrics);
+        telemetry.add(new ServerInfoMetrics(storage.node()));
+        telemetry.add(new KeyspaceMetrics(storage.node(), expiry));
+        telemetry.add(new PersistenceMetrics(storage.persistence()));
+        telemetry.add(new QueueMetrics(storage.node(), commandMetrics.names(ResourceMetricFamily.QUEUE)));
         telemetry.add(new EventLoopLagMetrics(((VertxInternal) vertx).nettyEventLoopGroup()));
         KeyspaceNotificationWiring.start(storage.node(), pubSub, vertx, telemetry);
-        rooms.watch(storage, telemetry, config.metrics().namesMax());
+        rooms.watch(storage, telemetry, commandMetrics, config.metrics().namesMax());
         telemetry.add(new ChangeFeedMetrics(changes));
         telemetry.add(new SessionMetrics(storage.engine()));
         telemetry.add(new LogAnalysisMetrics(logs.service().counters()));
@@ -336,7 +349,7 @@ public final class SynapServer {
         if (edge == null) {
             edge = new EmbeddedEndpoint(
                     Objects.requireNonNull(services),
-                    () -> new CommandMetricsWiring(telemetry, Tracing.OFF),
+                    () -> new CommandMetricsRecorder(commandMetrics, Tracing.OFF),
                     config.websocket().subscriptionsMax());
             embedded = edge;
         }
@@ -412,37 +425,7 @@ public final class SynapServer {
      *     wait
      */
     public boolean close() {
-        if (stopping.compareAndSet(false, true)) {
-            // The caller's thread may be interrupted, or may have to end.
-            var _ = Thread.ofPlatform().name("synap-server-stop").daemon(false).start(stop);
-        }
-        return !isOwnThread() && awaitStop();
-    }
-
-    private boolean isOwnThread() {
-        Context context = Vertx.currentContext();
-        return Thread.currentThread() instanceof AnswerThread || (context != null && vertx.equals(context.owner()));
-    }
-
-    private boolean awaitStop() {
-        boolean interrupted = false;
-        try {
-            while (true) {
-                try {
-                    return stop.get();
-                } catch (InterruptedException hurried) {
-                    // The data directory is in use until the server has stopped.
-                    interrupted = true;
-                } catch (ExecutionException failed) {
-                    LOG.error("the server did not stop cleanly", failed.getCause());
-                    return false;
-                }
-            }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        return shutdown.run(vertx);
     }
 
     private boolean stopAll() {

@@ -1,18 +1,32 @@
 package io.synap.server.core.dispatch;
 
+import io.micrometer.core.instrument.Counter;
+import io.synap.server.core.command.CommandFamily;
 import io.synap.server.core.command.CommandSpec;
+import io.synap.server.core.commandstats.CommandMetricLabels;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.KvCounters;
+import io.synap.server.core.commandstats.KvStatusLabel;
+import io.synap.server.core.commandstats.KvTimer;
+import io.synap.server.core.commandstats.PerResourceCounters;
+import io.synap.server.core.commandstats.ResourceMetricFamily;
+import io.synap.server.core.commandstats.ResourceStatusLabel;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts commands, on every transport. Each event loop requests its own counters and is the only one to write them, so
+ * Counts the commands of all transports except the Redis protocol, which counts in batches. Thread-safe.
+ * Each event loop requests its own counters and is the only one to write them, so
  * they need no lock.
  */
-public interface CommandMetricsRecorder {
+public final class CommandMetricsRecorder {
     /** Counts one command. Confined to one event loop. */
-    interface Counter {
+    public interface Counter {
         /**
          * A command has ended.
          *
@@ -23,41 +37,90 @@ public interface CommandMetricsRecorder {
     }
 
     /** How a command ended. */
-    enum Status {
+    public enum Status {
         OK,
         /** It read a key that does not exist, or found nothing to receive. */
         MISS,
         ERROR
     }
 
-    Counter command(CommandSpec command);
+    /** Counts nothing. */
+    public static final CommandMetricsRecorder NONE = new CommandMetricsRecorder(null, Tracing.OFF);
 
-    /** Traces requests. */
-    default Tracing tracing() {
-        return Tracing.OFF;
+    private final @Nullable CommandMetrics metrics;
+    private final Tracing tracing;
+    /** One set of counters for all commands of an event loop, which requests it on its own thread. */
+    private final ThreadLocal<KvCounters> counters;
+
+    private final ThreadLocal<KvTimer> timers;
+    private final ThreadLocal<Map<ResourceMetricFamily, PerResourceCounters>> named =
+            ThreadLocal.withInitial(() -> new EnumMap<>(ResourceMetricFamily.class));
+
+    public CommandMetricsRecorder(@Nullable CommandMetrics metrics, Tracing tracing) {
+        this.metrics = metrics;
+        this.tracing = tracing;
+        this.counters =
+                ThreadLocal.withInitial(() -> Objects.requireNonNull(metrics).newKvCounters());
+        this.timers =
+                ThreadLocal.withInitial(() -> Objects.requireNonNull(metrics).newKvTimer());
+    }
+
+    public Counter command(CommandSpec command) {
+        if (metrics == null
+                || !command.isNamed()
+                || command.family() == CommandFamily.PUBSUB
+                || command.family() == CommandFamily.SERVER
+                || command.family() == CommandFamily.LOGS) {
+            // Routes without a named command are counted by route; pub/sub and log analysis count for themselves.
+            return (status, nanos, subject, span) -> {};
+        }
+        CommandMetricLabels labels = CommandMetricLabels.of(command);
+        ResourceMetricFamily family = labels.family();
+        if (family != null) {
+            return namedCounter(named.get().computeIfAbsent(family, metrics::newNamedCounters), labels.operation());
+        }
+        KvCounters own = counters.get();
+        KvTimer timer = timers.get();
+        return (status, nanos, subject, span) -> {
+            own.count(labels.kv(), outcome(status), 1);
+            timer.record(labels.kv(), 1, nanos, span);
+        };
+    }
+
+    private static Counter namedCounter(PerResourceCounters own, int operation) {
+        return (status, nanos, subject, span) -> {
+            ResourceStatusLabel outcome = switch (status) {
+                case OK -> ResourceStatusLabel.SUCCESS;
+                case MISS -> ResourceStatusLabel.EMPTY;
+                case ERROR -> ResourceStatusLabel.ERROR;
+            };
+            int place = subject == null
+                    ? own.counterIndex(operation)
+                    : own.counterIndex(subject, operation, outcome == ResourceStatusLabel.SUCCESS);
+            own.count(place, outcome, 1);
+            own.record(place, 1, nanos, span);
+        };
+    }
+
+    public Tracing tracing() {
+        return tracing;
     }
 
     /** Counts the events of each encoded ROOM_APPEND that one event loop applies. */
-    LongConsumer appends();
+    public LongConsumer appends() {
+        return metrics == null ? _ -> {} : metrics.newEventCounters()::appended;
+    }
 
     /** Receives the milliseconds from the delivery of each event of a room to its acknowledgement, on one event loop. */
-    LongConsumer processing();
+    public LongConsumer processing() {
+        return metrics == null ? _ -> {} : metrics.newProcessingTimer();
+    }
 
-    /** Counts nothing. */
-    CommandMetricsRecorder NONE = new CommandMetricsRecorder() {
-        @Override
-        public Counter command(CommandSpec command) {
-            return (status, nanos, subject, span) -> {};
-        }
-
-        @Override
-        public LongConsumer appends() {
-            return operation -> {};
-        }
-
-        @Override
-        public LongConsumer processing() {
-            return millis -> {};
-        }
-    };
+    private static KvStatusLabel outcome(Status status) {
+        return switch (status) {
+            case OK -> KvStatusLabel.SUCCESS;
+            case MISS -> KvStatusLabel.MISS;
+            case ERROR -> KvStatusLabel.ERROR;
+        };
+    }
 }

@@ -53,7 +53,7 @@ public final class HookClient {
 
     private final HookSettings settings;
     private final Semaphore permits;
-    private final HookMeter meter;
+    private final HookMetrics meter;
     private final Clock clock;
     private final Context context;
     private final ArrayDeque<byte[]> disconnects = new ArrayDeque<>();
@@ -67,7 +67,7 @@ public final class HookClient {
     private @Nullable Promise<Void> stopped;
 
     /** @param permits limits the calls that clients of all event loops wait for */
-    public HookClient(HookSettings settings, Semaphore permits, HookMeter meter, Clock clock, Context context) {
+    public HookClient(HookSettings settings, Semaphore permits, HookMetrics meter, Clock clock, Context context) {
         this.settings = settings;
         this.permits = permits;
         this.meter = meter;

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
  */
 public final class BoundedLabelValues {
     /** The slot that all other names share. */
-    static final int OTHER = 0;
+    public static final int OTHER = 0;
 
     /** Longer names also share that slot, since they are too long for labels and slow to look up. */
     static final int NAME_BYTES_MAX = 256;
@@ -24,12 +24,12 @@ public final class BoundedLabelValues {
 
     private final Predicate<String> isEphemeral;
 
-    BoundedLabelValues(int namesMax) {
+    public BoundedLabelValues(int namesMax) {
         this(namesMax, name -> false);
     }
 
     /** @param isEphemeral whether a name is used only for a short time, so that it gets no value of its own */
-    BoundedLabelValues(int namesMax, Predicate<String> isEphemeral) {
+    public BoundedLabelValues(int namesMax, Predicate<String> isEphemeral) {
         this.isEphemeral = isEphemeral;
         this.namesMax = namesMax;
         this.labels = new AtomicReferenceArray<>(namesMax + 1);
@@ -37,17 +37,17 @@ public final class BoundedLabelValues {
     }
 
     /** The number of slots, including the shared one. */
-    int slotCount() {
+    public int slotCount() {
         return namesMax + 1;
     }
 
     /** The number of used slots, including the shared one. */
-    int usedSlots() {
+    public int usedSlots() {
         return slots.size() + 1;
     }
 
     /** The slot of a name; assigns a free one if necessary. */
-    int slotOf(String name) {
+    public int slotOf(String name) {
         Integer known = slots.get(name);
         return known == null ? take(name) : known;
     }
@@ -76,8 +76,13 @@ public final class BoundedLabelValues {
         return known == null ? OTHER : known;
     }
 
+    /** The label's value for a name; assigns a free slot if necessary. */
+    public String label(String name) {
+        return label(slotOf(name));
+    }
+
     /** The label's value for a used slot. */
-    String label(int slot) {
+    public String label(int slot) {
         return labels.get(slot);
     }
 }

@@ -7,17 +7,17 @@ import java.lang.invoke.VarHandle;
  * An array of counters. Any thread can read it. It is written either by one thread with {@link #addOwned}, which is a
  * plain add, or by any thread with {@link #addShared}; never use both.
  */
-final class CounterArray {
+public final class CounterArray {
     private static final VarHandle CELL = MethodHandles.arrayElementVarHandle(long[].class);
 
     private final long[] cells;
 
-    CounterArray(int count) {
+    public CounterArray(int count) {
         this.cells = new long[count];
     }
 
     /** Adds without an atomic instruction. Other threads see complete values, possibly a little later. */
-    void addOwned(int index, long amount) {
+    public void addOwned(int index, long amount) {
         CELL.setOpaque(cells, index, cells[index] + amount);
     }
 
@@ -25,7 +25,7 @@ final class CounterArray {
         CELL.getAndAdd(cells, index, amount);
     }
 
-    long get(int index) {
+    public long get(int index) {
         return (long) CELL.getOpaque(cells, index);
     }
 }

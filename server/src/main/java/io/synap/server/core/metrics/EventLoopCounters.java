@@ -5,7 +5,7 @@ package io.synap.server.core.metrics;
 public final class EventLoopCounters<E extends Enum<E>> {
     private final CounterArray counters;
 
-    EventLoopCounters(Class<E> type) {
+    public EventLoopCounters(Class<E> type) {
         this.counters = new CounterArray(type.getEnumConstants().length);
     }
 
@@ -13,7 +13,7 @@ public final class EventLoopCounters<E extends Enum<E>> {
         counters.addOwned(counter.ordinal(), amount);
     }
 
-    long get(E counter) {
+    public long get(E counter) {
         return counters.get(counter.ordinal());
     }
 }

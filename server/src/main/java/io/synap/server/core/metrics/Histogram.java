@@ -1,6 +1,5 @@
 package io.synap.server.core.metrics;
 
-import io.synap.server.core.performance.HistogramSnapshot;
 import io.synap.server.core.tracing.RequestSpan;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,22 +35,22 @@ public final class Histogram {
     }
 
     /** For operations that usually take much less than a millisecond, in nanoseconds. */
-    static Histogram ofOperations() {
+    public static Histogram ofOperations() {
         return new Histogram(OPERATIONS);
     }
 
     /** For requests and disk writes, in nanoseconds, with the bounds of usual service objectives. */
-    static Histogram ofRequests() {
+    public static Histogram ofRequests() {
         return new Histogram(REQUESTS);
     }
 
     /** For the work of consumers, which can take days, in milliseconds. */
-    static Histogram ofWork() {
+    public static Histogram ofWork() {
         return new Histogram(WORK);
     }
 
     /** For bytes. */
-    static Histogram ofSizes() {
+    public static Histogram ofSizes() {
         return new Histogram(SIZES);
     }
 
@@ -62,7 +61,7 @@ public final class Histogram {
     }
 
     /** Records several values by their sum, as if all were equal. */
-    void recordOwned(long count, long sum) {
+    public void recordOwned(long count, long sum) {
         cells.addOwned(bucketOf(sum / count), count);
         cells.addOwned(bounds.length + 1, sum);
     }
@@ -72,7 +71,7 @@ public final class Histogram {
      *
      * @param span null if they are not traced
      */
-    void recordOwned(long count, long nanos, @Nullable RequestSpan span) {
+    public void recordOwned(long count, long nanos, @Nullable RequestSpan span) {
         recordOwned(count, nanos);
         if (span != null) {
             trace(nanos / count, span);
@@ -80,7 +79,7 @@ public final class Histogram {
     }
 
     /** Keeps the trace of a duration that was recorded. Thread-safe. */
-    void trace(long nanos, RequestSpan request) {
+    public void trace(long nanos, RequestSpan request) {
         keep(bucketOf(nanos), Exemplar.of(nanos, request));
     }
 
@@ -103,7 +102,7 @@ public final class Histogram {
     }
 
     /** Adds the values of a histogram with the same buckets. */
-    void add(Histogram other) {
+    public void add(Histogram other) {
         for (int i = 0; i < bounds.length + 2; i++) {
             cells.addOwned(i, other.cells.get(i));
         }
@@ -116,14 +115,14 @@ public final class Histogram {
     }
 
     /** Returns a new histogram with the values of both. */
-    Histogram plus(Histogram other) {
+    public Histogram plus(Histogram other) {
         Histogram sum = new Histogram(scale);
         sum.add(this);
         sum.add(other);
         return sum;
     }
 
-    long count() {
+    public long count() {
         long count = 0;
         for (int bucket = 0; bucket <= bounds.length; bucket++) {
             count += cells.get(bucket);
@@ -150,7 +149,7 @@ public final class Histogram {
     }
 
     /** Its present values, in exposed units. */
-    HistogramSnapshot distribution() {
+    public HistogramSnapshot distribution() {
         long[] counts = new long[bucketCount()];
         Arrays.setAll(counts, cells::get);
         return new HistogramSnapshot(scale.exposed, counts, sum());

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the slots of names, without creating objects for recently used names in native memory. Confined to one event
  * loop.
  */
-final class LabelSlotCache {
+public final class LabelSlotCache {
     private static final int CACHED = 256;
     private static final long MULTIPLIER = 0x9e37_79b9_7f4a_7c15L;
     private static final VarHandle ARRAY_LONG =
@@ -22,12 +22,12 @@ final class LabelSlotCache {
     private final byte[] @Nullable [] cachedNames = new byte[CACHED][];
     private final int[] cachedSlots = new int[CACHED];
 
-    LabelSlotCache(BoundedLabelValues names) {
+    public LabelSlotCache(BoundedLabelValues names) {
         this.names = names;
     }
 
     /** The slot of a name. A new name only gets a slot if {@code known} is true. */
-    int slotOf(long name, int length, boolean known) {
+    public int slotOf(long name, int length, boolean known) {
         if (length > BoundedLabelValues.NAME_BYTES_MAX) {
             return BoundedLabelValues.OTHER;
         }
@@ -40,7 +40,7 @@ final class LabelSlotCache {
     }
 
     /** As {@link #slotOf(long, int, boolean)}, for a name on the heap. */
-    int slotOf(byte[] name, boolean known) {
+    public int slotOf(byte[] name, boolean known) {
         if (name.length > BoundedLabelValues.NAME_BYTES_MAX) {
             return BoundedLabelValues.OTHER;
         }

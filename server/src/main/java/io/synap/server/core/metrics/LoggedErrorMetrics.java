@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.LoggerFactory;
 
 /** Counts the warnings and errors in the server's log, by the class that logged them. Thread-safe. */
-final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent> implements MetricSource {
+final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent> implements TrafficSource {
     private record Kind(String type, String severity) {}
 
     private final Map<Kind, LongAdder> counts = new ConcurrentHashMap<>();
@@ -38,7 +38,8 @@ final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent>
         }
     }
 
-    long errors() {
+    @Override
+    public long faults() {
         return counts.entrySet().stream()
                 .filter(each -> each.getKey().severity().equals("error"))
                 .mapToLong(each -> each.getValue().sum())

@@ -1,6 +1,5 @@
 package io.synap.server.core.metrics;
 
-import io.synap.server.core.performance.HistogramSnapshot;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -61,7 +60,7 @@ public final class MetricFamilies {
     }
 
     /** Adds a distribution. Empty ones are left out. */
-    void histogram(String name, String help, Consumer<Points<Histogram>> values) {
+    public void histogram(String name, String help, Consumer<Points<Histogram>> values) {
         Consumer<Points<Histogram>> recorded = points -> values.accept((value, labels) -> {
             if (value.count() > 0) {
                 points.add(value, labels);
@@ -71,7 +70,7 @@ public final class MetricFamilies {
     }
 
     /** Adds a distribution with buckets of its own. */
-    void distribution(String name, String help, Consumer<Points<HistogramSnapshot>> values) {
+    public void distribution(String name, String help, Consumer<Points<HistogramSnapshot>> values) {
         family(name, "histogram", help, values, HistogramSnapshot::plus, MetricFamilyWriter::distribution);
     }
 

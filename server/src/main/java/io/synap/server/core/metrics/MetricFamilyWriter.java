@@ -1,6 +1,5 @@
 package io.synap.server.core.metrics;
 
-import io.synap.server.core.performance.HistogramSnapshot;
 import java.util.List;
 
 /** The lines of one family of metrics. Confined to the scraping thread. */

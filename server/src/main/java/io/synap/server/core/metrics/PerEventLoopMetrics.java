@@ -7,16 +7,16 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /** Metrics that each event loop counts separately, and that are added up by a scrape. Thread-safe. */
-final class PerEventLoopMetrics<T> implements Iterable<T> {
+public final class PerEventLoopMetrics<T> implements Iterable<T> {
     private final List<T> all = new CopyOnWriteArrayList<>();
     private final Supplier<T> factory;
 
-    PerEventLoopMetrics(Supplier<T> factory) {
+    public PerEventLoopMetrics(Supplier<T> factory) {
         this.factory = factory;
     }
 
     /** Creates the metrics of another event loop. */
-    T add() {
+    public T add() {
         T ofLoop = factory.get();
         all.add(ofLoop);
         return ofLoop;
@@ -27,7 +27,7 @@ final class PerEventLoopMetrics<T> implements Iterable<T> {
         return all.iterator();
     }
 
-    long sum(ToLongFunction<T> count) {
+    public long sum(ToLongFunction<T> count) {
         long sum = 0;
         for (T each : all) {
             sum += count.applyAsLong(each);

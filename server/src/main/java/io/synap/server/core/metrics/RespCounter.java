@@ -13,7 +13,7 @@ public enum RespCounter {
     COMMANDS,
     /** Error replies. */
     ERRORS,
-    /** Those of them for which {@link Telemetry#isUnavailable} holds. */
+    /** Those of them for which {@link TrafficSource#isUnavailable} holds. */
     UNAVAILABLE,
     BYTES_RECEIVED,
     BYTES_SENT

@@ -1,11 +1,26 @@
 package io.synap.server.core.metrics;
 
 /** The metrics of the Redis protocol, summed over the event loops. Thread-safe. */
-final class RespMetrics implements MetricSource {
-    final PerEventLoopMetrics<EventLoopCounters<RespCounter>> counters =
+public final class RespMetrics implements TrafficSource {
+    private final PerEventLoopMetrics<EventLoopCounters<RespCounter>> counters =
             new PerEventLoopMetrics<>(() -> new EventLoopCounters<>(RespCounter.class));
 
-    long sum(RespCounter counter) {
+    /** Counters for one more event loop. */
+    public EventLoopCounters<RespCounter> newCounters() {
+        return counters.add();
+    }
+
+    @Override
+    public long requests() {
+        return sum(RespCounter.COMMANDS);
+    }
+
+    @Override
+    public long faults() {
+        return sum(RespCounter.UNAVAILABLE);
+    }
+
+    private long sum(RespCounter counter) {
         return counters.sum(ofLoop -> ofLoop.get(counter));
     }
 

@@ -1,9 +1,7 @@
-/**
- * The metrics of the server, and their output for Prometheus.
+/** Instruments, the metrics of process and host, and the output for Prometheus. Start with {@link Telemetry}.
  *
- * <p>Each event loop has its own counters ({@link KvCounters}, {@link KvTimer}, {@link EventLoopCounters}), which no other
- * thread writes, so that counting is a plain add. A scrape adds them up on another thread. Start with {@link
- * Telemetry}.
+ * <p>Each feature declares its metrics in its own package, as a {@link MetricSource}. On hot paths each event loop has its own
+ * counters ({@link PerEventLoopMetrics}), so that counting is a plain add. A scrape adds them up on another thread.
  */
 @NullMarked
 package io.synap.server.core.metrics;

@@ -3,6 +3,7 @@ package io.synap.server.core.performance;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.metrics.HistogramSnapshot;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,5 +1,6 @@
 package io.synap.server.core.performance;
 
+import io.synap.server.core.metrics.HistogramSnapshot;
 import java.util.List;
 import java.util.Map;
 

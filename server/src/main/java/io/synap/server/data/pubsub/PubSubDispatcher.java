@@ -41,7 +41,7 @@ public final class PubSubDispatcher {
     private final EventExecutor executor;
     private final int index;
     private final SubscriptionIndex subscriptionIndex;
-    private final PubSubMeter meter;
+    private final ChannelCounters meter;
     private final IdentityHashMap<PubSubSubscriber, EventLoopSubscriber> members = new IdentityHashMap<>();
     private final @Nullable ChannelRoute[] routes = new @Nullable ChannelRoute[ROUTES];
     /** The counter of each route. */
@@ -80,7 +80,7 @@ public final class PubSubDispatcher {
             EventExecutor executor,
             int index,
             SubscriptionIndex subscriptionIndex,
-            PubSubMeter meter) {
+            ChannelCounters meter) {
         this.hub = hub;
         this.executor = executor;
         this.index = index;
@@ -213,7 +213,7 @@ public final class PubSubDispatcher {
 
     private void cacheRoute(int place, ChannelRoute route) {
         routes[place] = route;
-        topics[place] = meter.topic(route.channel(), route.hasSubscribers());
+        topics[place] = meter.counterIndex(route.channel(), route.hasSubscribers());
     }
 
     private int publish(PubSubMessage message, int place) {

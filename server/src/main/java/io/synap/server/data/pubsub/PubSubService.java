@@ -6,6 +6,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.metrics.BoundedLabelValues;
+import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.security.PermissionDomain;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -17,7 +19,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ObjIntConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +33,7 @@ public final class PubSubService {
 
     private final PubSubLimits limits;
     private final Clock clock;
-    private final Supplier<PubSubMeter> meters;
+    private final PubSubMetrics metrics;
     private final SubscriptionIndex subscriptionIndex;
     private final AtomicLong ids = new AtomicLong();
     private final ConnectionlessSubscribers registered = new ConnectionlessSubscribers(this);
@@ -41,7 +42,7 @@ public final class PubSubService {
     private final CopyOnWriteArrayList<PubSubDispatcher> loops = new CopyOnWriteArrayList<>();
 
     /** Counts messages of threads that are no event loops; guarded by itself. */
-    private final PubSubMeter outside;
+    private final ChannelCounters outside;
 
     private final LongAdder outsidePublished = new LongAdder();
     private final LongAdder subscribed = new LongAdder();
@@ -53,16 +54,20 @@ public final class PubSubService {
     /** Null outside a cluster. */
     private volatile @Nullable PubSubShardGroupBridge bridge;
 
-    /** @param meters creates the counters of an event loop */
-    public PubSubService(PubSubLimits limits, Clock clock, Supplier<PubSubMeter> meters) {
+    /** @param labelsMax how many channels get their own label value in the metrics */
+    public PubSubService(PubSubLimits limits, Clock clock, int labelsMax) {
         this.limits = limits;
         this.clock = clock;
-        this.meters = meters;
+        this.metrics = new PubSubMetrics(this, new BoundedLabelValues(labelsMax));
         this.subscriptionIndex = new SubscriptionIndex(limits.subscriptionsMax());
-        this.outside = meters.get();
+        this.outside = metrics.counters.add();
         for (MessageDropReason reason : MessageDropReason.values()) {
             dropped.put(reason, new LongAdder());
         }
+    }
+
+    public MetricSource metrics() {
+        return metrics;
     }
 
     public PubSubLimits limits() {
@@ -104,7 +109,8 @@ public final class PubSubService {
         if (known != null) {
             return known;
         }
-        PubSubDispatcher made = new PubSubDispatcher(this, executor, loops.size(), subscriptionIndex, meters.get());
+        PubSubDispatcher made =
+                new PubSubDispatcher(this, executor, loops.size(), subscriptionIndex, metrics.counters.add());
         loops.add(made);
         byExecutor.put(executor, made);
         return made;
@@ -204,7 +210,7 @@ public final class PubSubService {
         byte[] channel = message.channel();
         ChannelRoute route = route(channel, false);
         synchronized (outside) {
-            outside.published(outside.topic(channel, route.hasSubscribers()));
+            outside.published(outside.counterIndex(channel, route.hasSubscribers()));
         }
         outsidePublished.increment();
         RoutedMessage delivery = RoutedMessage.of(message, route);

@@ -42,7 +42,7 @@ public final class HttpApiServer {
             TrustedProxies proxies,
             CommandServices services,
             HttpLimits limits,
-            HttpMetricsRecorder metrics,
+            HttpMetrics metrics,
             CommandMetricsRecorder calls,
             RequestIdGenerator requestIds,
             List<SubscriptionTransport.Factory> live,

@@ -31,7 +31,7 @@ final class HttpConnectionTracker {
     private final Executor loop;
     private final HttpLimits limits;
     private final TrustedProxies proxies;
-    private final HttpMetricsRecorder metrics;
+    private final HttpMetrics metrics;
 
     HttpConnectionTracker(
             HttpConnectionRegistry clients,
@@ -39,7 +39,7 @@ final class HttpConnectionTracker {
             Executor loop,
             HttpLimits limits,
             TrustedProxies proxies,
-            HttpMetricsRecorder metrics) {
+            HttpMetrics metrics) {
         this.authenticator = authenticator;
         this.loop = loop;
         this.clients = clients;

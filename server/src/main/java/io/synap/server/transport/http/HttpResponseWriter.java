@@ -45,7 +45,7 @@ final class HttpResponseWriter {
 
     private final Context context;
     private final int gzipBytesMin;
-    private final HttpMetricsRecorder.RouteCounter unrouted;
+    private final HttpRouteMetrics unrouted;
 
     /** Null if the server does not record its requests. */
     final @Nullable HttpAccessRecorder recorder;
@@ -54,8 +54,7 @@ final class HttpResponseWriter {
     private long dateSeconds;
 
     /** @param gzipBytesMin the size from which replies are compressed; 0 for never */
-    HttpResponseWriter(
-            Context context, int gzipBytesMin, HttpMetricsRecorder metrics, @Nullable AccessRecordWriter records) {
+    HttpResponseWriter(Context context, int gzipBytesMin, HttpMetrics metrics, @Nullable AccessRecordWriter records) {
         this.recorder = records == null ? null : new HttpAccessRecorder(records);
         this.context = context;
         this.gzipBytesMin = gzipBytesMin;
@@ -379,10 +378,10 @@ final class HttpResponseWriter {
             log(exchange, nanos);
         }
         if (entry == null) {
-            unrouted.done(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
+            unrouted.record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
             return;
         }
-        entry.counter().done(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
+        entry.counter().record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
         exchange.count(nanos);
     }
 }

@@ -33,7 +33,7 @@ final class RouteTable {
     record Entry(
             HttpRoute route,
             RouteHandler handler,
-            HttpMetricsRecorder.RouteCounter counter,
+            HttpRouteMetrics counter,
             CommandSpec command,
             CommandMetricsRecorder.Counter commandCounter) {}
 
@@ -67,7 +67,7 @@ final class RouteTable {
         }
     }
 
-    RouteTable(List<HttpRoute> routes, CommandExecutor commands, HttpMetricsRecorder metrics) {
+    RouteTable(List<HttpRoute> routes, CommandExecutor commands, HttpMetrics metrics) {
         for (HttpRoute route : routes) {
             add(new Entry(
                     route,

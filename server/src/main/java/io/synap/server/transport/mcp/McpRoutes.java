@@ -34,11 +34,11 @@ public final class McpRoutes implements SubscriptionTransport {
     private final Loop loop;
     private final ObjectNode server;
     private final McpSettings settings;
-    private final McpMetricsRecorder metrics;
+    private final McpToolMetrics metrics;
     private final McpLongPollRegistry waits;
 
     public McpRoutes(
-            Loop loop, String version, McpSettings settings, McpMetricsRecorder metrics, McpLongPollRegistry waits) {
+            Loop loop, String version, McpSettings settings, McpToolMetrics metrics, McpLongPollRegistry waits) {
         this.loop = loop;
         this.server = object().put("name", "synap").put("version", version);
         this.settings = settings;

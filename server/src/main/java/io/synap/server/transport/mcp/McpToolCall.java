@@ -46,7 +46,7 @@ final class McpToolCall extends ResultTransformingCall {
 
     private final JsonRpcRequest request;
     private final McpTool tool;
-    private final McpMetricsRecorder metrics;
+    private final McpToolMetrics metrics;
     private McpToolInput input;
     private JsonObjectReader payload = JsonObjectReader.of(null);
 
@@ -54,7 +54,7 @@ final class McpToolCall extends ResultTransformingCall {
             HttpServerExchange exchange,
             JsonRpcRequest request,
             McpTool tool,
-            McpMetricsRecorder metrics,
+            McpToolMetrics metrics,
             McpSettings settings) {
         super(exchange);
         this.request = request;

@@ -20,7 +20,7 @@ public final class SseRoutes implements SubscriptionTransport {
 
     private final SseStreamRegistry streams;
 
-    public SseRoutes(Loop loop, SseLimits limits, SseMetricsRecorder metrics) {
+    public SseRoutes(Loop loop, SseLimits limits, SseStreamMetrics metrics) {
         streams = new SseStreamRegistry(loop.timers(), loop.commands(), limits, metrics);
     }
 

@@ -20,11 +20,11 @@ final class SseStreamRegistry {
     private final LogSyncBarrier gate;
     private final SseLimits limits;
     private final ConnectionBufferBudget budget;
-    private final SseMetricsRecorder metrics;
+    private final SseStreamMetrics metrics;
     private final Set<SseStream> open = Collections.newSetFromMap(new IdentityHashMap<>());
     private long sweptNanos = System.nanoTime();
 
-    SseStreamRegistry(EventExecutor loop, CommandExecutor commands, SseLimits limits, SseMetricsRecorder metrics) {
+    SseStreamRegistry(EventExecutor loop, CommandExecutor commands, SseLimits limits, SseStreamMetrics metrics) {
         this.loop = loop;
         this.access = commands.access();
         this.gate = commands.gate();
@@ -50,7 +50,7 @@ final class SseStreamRegistry {
         return budget;
     }
 
-    SseMetricsRecorder metrics() {
+    SseStreamMetrics metrics() {
         return metrics;
     }
 

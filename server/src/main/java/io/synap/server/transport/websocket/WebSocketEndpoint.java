@@ -39,7 +39,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private static final String PREFIX = "/api/v1";
 
     private final Loop loop;
-    private final WebSocketMetricsRecorder metrics;
+    private final WebSocketCounters metrics;
     private final WebSocketSettings settings;
     private final ConnectionBufferBudget budget;
     /** The first is the default. */
@@ -56,7 +56,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     /** @param budget limits the buffers of the connections of all event loops */
     public WebSocketEndpoint(
-            Loop loop, WebSocketSettings settings, ConnectionBufferBudget budget, WebSocketMetricsRecorder metrics) {
+            Loop loop, WebSocketSettings settings, ConnectionBufferBudget budget, WebSocketCounters metrics) {
         this.loop = loop;
         this.codecs = List.of(new JsonCodec(isMember()), new ProtoCodec());
         this.metrics = metrics;
@@ -154,7 +154,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return budget;
     }
 
-    WebSocketMetricsRecorder metrics() {
+    WebSocketCounters metrics() {
         return metrics;
     }
 

@@ -11,8 +11,17 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.synap.server.Eventually;
 import io.synap.server.config.MetricsConfig;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.KvCounters;
+import io.synap.server.core.commandstats.KvOperationLabel;
+import io.synap.server.core.commandstats.KvStatusLabel;
+import io.synap.server.core.commandstats.PerResourceCounters;
+import io.synap.server.core.commandstats.ResourceMetricFamily;
+import io.synap.server.core.commandstats.ResourceStatusLabel;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
+import io.synap.server.transport.http.HttpMetrics;
+import io.synap.server.transport.websocket.WebSocketMetrics;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +37,10 @@ import org.slf4j.LoggerFactory;
 class TelemetryTest {
     private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(350);
 
+    private final CommandMetrics commands = new CommandMetrics(100, "request_");
+    private final HttpMetrics http = new HttpMetrics();
+    private final RespMetrics resp = new RespMetrics();
+    private final WebSocketMetrics webSockets = new WebSocketMetrics();
     private Telemetry telemetry = telemetry("synap_", Map.of(), false);
 
     @AfterEach
@@ -37,8 +50,8 @@ class TelemetryTest {
 
     @Test
     void operationsOfAllEventLoopsAreSummedByCommandAndOutcome() {
-        KvCounters one = telemetry.newKvCounters();
-        KvCounters another = telemetry.newKvCounters();
+        KvCounters one = commands.newKvCounters();
+        KvCounters another = commands.newKvCounters();
         one.count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 2);
         another.count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 40);
         another.count(KvOperationLabel.GET, KvStatusLabel.MISS, 3);
@@ -52,15 +65,15 @@ class TelemetryTest {
                         "synap_kv_operations_total{operation=\"get\",status=\"success\"} 42.0",
                         "synap_kv_operations_total{operation=\"other\",status=\"error\"} 5.0",
                         "synap_kv_operations_total{operation=\"set\",status=\"error\"} 1.0");
-        assertThat(telemetry.kvOperations(KvStatusLabel.ERROR)).isEqualTo(6);
-        assertThat(telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS))
+        assertThat(commands.kvOperations(KvStatusLabel.ERROR)).isEqualTo(6);
+        assertThat(commands.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS))
                 .isEqualTo(42);
     }
 
     @Test
     void batchIsShownAsOperationsOfItsMeanDuration() {
-        telemetry.newKvTimer().record(KvOperationLabel.GET, 10, 4_000, null);
-        telemetry.newKvTimer().record(KvOperationLabel.GET, 1, 600, null);
+        commands.newKvTimer().record(KvOperationLabel.GET, 10, 4_000, null);
+        commands.newKvTimer().record(KvOperationLabel.GET, 1, 600, null);
         List<String> lines = family("synap_kv_operation_duration_seconds");
         assertThat(lines)
                 .contains(
@@ -75,27 +88,8 @@ class TelemetryTest {
     }
 
     @Test
-    void storeMetricsAreShownByShardAndType() {
-        telemetry.watch(new FixedStore());
-        List<String> keys = family("synap_kv_keys_total");
-        assertThat(keys)
-                .contains(
-                        "# TYPE synap_kv_keys_total gauge",
-                        "synap_kv_keys_total{shard=\"0\"} 0.0",
-                        "synap_kv_keys_total{shard=\"63\"} 630.0")
-                .hasSize(2 + 64);
-        assertThat(family("synap_kv_memory_bytes"))
-                .contains(
-                        "synap_kv_memory_bytes{type=\"used\"} 100.0",
-                        "synap_kv_memory_bytes{type=\"reserved\"} 200.0",
-                        "synap_kv_memory_bytes{type=\"max\"} 300.0",
-                        "synap_kv_memory_bytes{type=\"messages\"} 40.0",
-                        "synap_kv_memory_bytes{type=\"messages_max\"} 50.0");
-    }
-
-    @Test
     void requestsAreShownByMethodRouteAndStatus() {
-        HttpMetrics http = telemetry.http();
+
         http.connectionOpened();
         http.connectionOpened();
         http.connectionClosed();
@@ -132,7 +126,7 @@ class TelemetryTest {
     @Test
     void routesBeyondTheLimitAreCountedAsOne() {
         for (int i = 0; i < 1_010; i++) {
-            telemetry.http().route("GET", "/" + i).record(200, 1, 0, 0, null);
+            http.route("GET", "/" + i).record(200, 1, 0, 0, null);
         }
         assertThat(family("synap_http_requests_total"))
                 .hasSize(2 + 1_001)
@@ -143,8 +137,8 @@ class TelemetryTest {
 
     @Test
     void respIsShown() {
-        EventLoopCounters<RespCounter> one = telemetry.newRespCounters();
-        EventLoopCounters<RespCounter> another = telemetry.newRespCounters();
+        EventLoopCounters<RespCounter> one = resp.newCounters();
+        EventLoopCounters<RespCounter> another = resp.newCounters();
         one.add(RespCounter.CONNECTIONS_OPENED, 1);
         another.add(RespCounter.CONNECTIONS_OPENED, 2);
         another.add(RespCounter.CONNECTIONS_CLOSED, 1);
@@ -163,28 +157,6 @@ class TelemetryTest {
                         "synap_resp_errors_total 2.0",
                         "synap_resp_bytes_total{direction=\"received\"} 30.0",
                         "synap_resp_bytes_total{direction=\"sent\"} 40.0");
-    }
-
-    @Test
-    void logAndSnapshotsAreShownOnceThereIsALog() {
-        telemetry.fsyncs().record(1_500_000);
-        assertThat(lines()).noneMatch(line -> line.contains("synap_log_"));
-        telemetry.watch(new FixedLog());
-        assertThat(lines())
-                .contains(
-                        "synap_log_bytes_written_total 10.0",
-                        "synap_log_bytes 20.0",
-                        "synap_log_disk_wait_seconds 7.5",
-                        "synap_log_fsync_total 1.0",
-                        "synap_log_fsync_duration_seconds_count 1",
-                        "synap_log_fsync_duration_seconds_sum 0.0015",
-                        "synap_snapshot_last_success_timestamp_seconds 1.7000000005E9",
-                        "synap_snapshot_last_bytes 50.0",
-                        "synap_snapshot_last_duration_seconds 2.5",
-                        "synap_snapshots_total 4.0",
-                        "synap_snapshot_failures_total 3.0",
-                        "synap_storage_operations_total{operation=\"snapshot\",status=\"error\"} 3.0",
-                        "synap_snapshots_failing 1.0");
     }
 
     @Test
@@ -224,7 +196,7 @@ class TelemetryTest {
     @Test
     void prefixAndLabelsAreOnEveryMetricAndOwnLabelsWin() {
         telemetry = telemetry("acme_", Map.of("region", "eu", "operation", "x", "area", "x"), true);
-        telemetry.newKvCounters().count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 1);
+        commands.newKvCounters().count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 1);
         telemetry.registry().counter("jobs.processed", "type", "a").increment();
         assertThat(lines())
                 .filteredOn(line -> !line.startsWith("#"))
@@ -238,7 +210,7 @@ class TelemetryTest {
 
     @Test
     void openMetricsNamesFamiliesWithoutTheEndingOfCounters() {
-        telemetry.newWebSocketCounters().received(1, 20);
+        webSockets.newCounters().received(1, 20);
         assertThat(telemetry.scrape(ExpositionFormat.OPEN_METRICS))
                 .contains("""
                     # HELP synap_websocket_bytes Bytes of WebSockets; those sent before compression.
@@ -256,7 +228,7 @@ class TelemetryTest {
         SpanContext first = recordTraced(3_000_000);
         SpanContext slow = recordTraced(40_000_000);
         SpanContext latest = recordTraced(2_500_000);
-        telemetry.http().route("GET", "/kv/{key}").record(200, 150_000, 0, 70, null);
+        http.route("GET", "/kv/{key}").record(200, 150_000, 0, 70, null);
         String bucket = "synap_http_request_duration_seconds_bucket{method=\"GET\",path=\"/kv/{key}\",le=";
         assertThat(telemetry.scrape(ExpositionFormat.OPEN_METRICS))
                 .contains(bucket + "\"2.0E-4\"} 1\n")
@@ -276,7 +248,7 @@ class TelemetryTest {
                 .build()) {
             RequestSpan span =
                     Objects.requireNonNull(new Tracing(tracers.get("test"), 1).begin(null, System.nanoTime()));
-            telemetry.http().route("GET", "/kv/{key}").record(200, nanos, 0, 70, span);
+            http.route("GET", "/kv/{key}").record(200, nanos, 0, 70, span);
             return span.context();
         }
     }
@@ -333,11 +305,11 @@ class TelemetryTest {
     @Test
     void whatConsumersProcessIsSummedOverQueuesAndRooms() {
         int ack = ResourceMetricFamily.QUEUE.operation("ack");
-        PerResourceCounters queues = telemetry.newNamedCounters(ResourceMetricFamily.QUEUE);
+        PerResourceCounters queues = commands.newNamedCounters(ResourceMetricFamily.QUEUE);
         queues.count(queues.counterIndex("a".getBytes(UTF_8), ack, true), ResourceStatusLabel.SUCCESS, 3);
         queues.count(queues.counterIndex("b".getBytes(UTF_8), ack, true), ResourceStatusLabel.SUCCESS, 4);
         queues.count(queues.counterIndex("b".getBytes(UTF_8), ack, true), ResourceStatusLabel.ERROR, 5);
-        PerResourceCounters rooms = telemetry.newNamedCounters(ResourceMetricFamily.STREAM);
+        PerResourceCounters rooms = commands.newNamedCounters(ResourceMetricFamily.STREAM);
         rooms.count(rooms.counterIndex(ResourceMetricFamily.STREAM.operation("ack")), ResourceStatusLabel.SUCCESS, 10);
         rooms.count(rooms.counterIndex(ResourceMetricFamily.STREAM.operation("nack")), ResourceStatusLabel.SUCCESS, 1);
         rooms.count(
@@ -382,8 +354,10 @@ class TelemetryTest {
         assertThat(lines()).contains("synap_metrics_failures_total 4.0");
     }
 
-    private static Telemetry telemetry(String prefix, Map<String, String> labels, boolean host) {
-        return new Telemetry(new MetricsConfig(true, prefix, labels, host, 100), Path.of("not/there"));
+    private Telemetry telemetry(String prefix, Map<String, String> labels, boolean host) {
+        Telemetry created = new Telemetry(new MetricsConfig(true, prefix, labels, host, 100), Path.of("not/there"));
+        List.of(commands, http, resp, webSockets).forEach(created::add);
+        return created;
     }
 
     private static String bucket(String bound, int count) {
@@ -400,84 +374,5 @@ class TelemetryTest {
                 .lines()
                 .filter(line -> !line.isEmpty())
                 .toList();
-    }
-
-    private record FixedStore() implements KvGauges {
-        @Override
-        public long keys(int shard) {
-            return 10L * shard;
-        }
-
-        @Override
-        public long usedBytes() {
-            return 100;
-        }
-
-        @Override
-        public long reservedBytes() {
-            return 200;
-        }
-
-        @Override
-        public long maxBytes() {
-            return 300;
-        }
-
-        @Override
-        public long messagesBytes() {
-            return 40;
-        }
-
-        @Override
-        public long messagesMaxBytes() {
-            return 50;
-        }
-    }
-
-    private record FixedLog() implements PersistenceGauges {
-        @Override
-        public long logBytesWritten() {
-            return 10;
-        }
-
-        @Override
-        public long diskWaitNanos() {
-            return 7_500_000_000L;
-        }
-
-        @Override
-        public long logBytesOnDisk() {
-            return 20;
-        }
-
-        @Override
-        public long snapshotLastSuccessMillis() {
-            return 1_700_000_000_500L;
-        }
-
-        @Override
-        public long snapshotLastBytes() {
-            return 50;
-        }
-
-        @Override
-        public long snapshotLastNanos() {
-            return 2_500_000_000L;
-        }
-
-        @Override
-        public long snapshots() {
-            return 4;
-        }
-
-        @Override
-        public long snapshotFailures() {
-            return 3;
-        }
-
-        @Override
-        public boolean snapshotsFailing() {
-            return true;
-        }
     }
 }

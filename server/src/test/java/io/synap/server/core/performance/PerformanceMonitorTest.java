@@ -11,6 +11,7 @@ import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.core.metrics.HistogramSnapshot;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.MemoryBudget;
 import java.time.Clock;

@@ -28,8 +28,7 @@ import org.junit.jupiter.api.Timeout;
 /** Subscriptions to a real hub; the test's thread publishes. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ChannelSubscriptionTest {
-    private final PubSubService hub =
-            new PubSubService(new PubSubLimits(10, 64, 1 << 16), Clock.systemUTC(), () -> PubSubMeter.NONE);
+    private final PubSubService hub = new PubSubService(new PubSubLimits(10, 64, 1 << 16), Clock.systemUTC(), 0);
     private final EventExecutor loop = new DefaultEventExecutor();
     private final SubscriptionSource source = RecordingSubscriptionSink.on(
             loop,

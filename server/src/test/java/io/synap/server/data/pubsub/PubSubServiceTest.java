@@ -31,8 +31,7 @@ import org.junit.jupiter.api.Test;
 class PubSubServiceTest {
     private final DefaultEventLoop first = new DefaultEventLoop();
     private final DefaultEventLoop second = new DefaultEventLoop();
-    private PubSubService hub =
-            new PubSubService(new PubSubLimits(1000, 64, 1 << 20), Clock.systemUTC(), () -> PubSubMeter.NONE);
+    private PubSubService hub = new PubSubService(new PubSubLimits(1000, 64, 1 << 20), Clock.systemUTC(), 0);
 
     @AfterEach
     void stop() {
@@ -281,7 +280,7 @@ class PubSubServiceTest {
 
     @Test
     void limitsAreKept() {
-        hub = new PubSubService(new PubSubLimits(2, 8, 16), Clock.systemUTC(), () -> PubSubMeter.NONE);
+        hub = new PubSubService(new PubSubLimits(2, 8, 16), Clock.systemUTC(), 0);
         Reader reader = new Reader(first);
         subscribe(reader, ChannelPattern.channel(bytes("a")), null);
         PubSubSubscription second = subscribe(reader, ChannelPattern.channel(bytes("b")), null);
@@ -300,7 +299,7 @@ class PubSubServiceTest {
 
     @Test
     void aLaggingLoopLosesMessagesAndIsNotified() {
-        hub = new PubSubService(new PubSubLimits(10, 64, 32 << 20), Clock.systemUTC(), () -> PubSubMeter.NONE);
+        hub = new PubSubService(new PubSubLimits(10, 64, 32 << 20), Clock.systemUTC(), 0);
         Reader far = new Reader(second);
         subscribe(far, ChannelPattern.channel(bytes("a")), null);
         CountDownLatch busy = new CountDownLatch(1);

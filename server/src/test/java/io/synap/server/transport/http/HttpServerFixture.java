@@ -34,7 +34,6 @@ import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.pubsub.PubSubLimits;
-import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
 import io.synap.server.data.queue.QueueLimits;
@@ -47,12 +46,13 @@ import io.synap.server.lifecycle.family.CommandServices;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
 import io.synap.server.transport.mcp.McpRoutes;
 import io.synap.server.transport.mcp.McpSettings;
+import io.synap.server.transport.mcp.McpToolMetrics;
 import io.synap.server.transport.resp.RespTestServer;
 import io.synap.server.transport.sse.SseLimits;
-import io.synap.server.transport.sse.SseMetricsRecorder;
 import io.synap.server.transport.sse.SseRoutes;
+import io.synap.server.transport.sse.SseStreamMetrics;
 import io.synap.server.transport.websocket.WebSocketEndpoint;
-import io.synap.server.transport.websocket.WebSocketMetricsRecorder;
+import io.synap.server.transport.websocket.WebSocketMetrics;
 import io.synap.server.transport.websocket.WebSocketSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -97,7 +97,7 @@ final class HttpServerFixture implements AutoCloseable {
     static final SlowSubscriberLimits CHANNELS = new SlowSubscriberLimits(100, 64 * 1024, false);
 
     final FakeAdmin admin = new FakeAdmin();
-    final PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+    final PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
     private final Vertx vertx = TestEventLoops.start();
     private final StorageEngine engine;
     private final DataNode node;
@@ -267,18 +267,18 @@ final class HttpServerFixture implements AutoCloseable {
                 proxies,
                 services,
                 limits,
-                HttpMetricsRecorder.NONE,
+                new HttpMetrics(),
                 CommandMetricsRecorder.NONE,
                 new RequestIdGenerator(),
                 List.of(
-                        loop -> new SseRoutes(loop, events, SseMetricsRecorder.NONE),
+                        loop -> new SseRoutes(loop, events, new SseStreamMetrics()),
                         loop -> new McpRoutes(
                                 loop,
                                 "1.2.3",
                                 new McpSettings(true, "", RedactionSettings.DEFAULT),
-                                (_, _, _, _) -> {},
+                                new McpToolMetrics(),
                                 waits),
-                        loop -> new WebSocketEndpoint(loop, webSockets, buffers, WebSocketMetricsRecorder.NONE)),
+                        loop -> new WebSocketEndpoint(loop, webSockets, buffers, new WebSocketMetrics().newCounters())),
                 Math.max(events.stallMillis(), webSockets.stallMillis()));
         edge = join(HttpApiServer.start(vertx, setup));
     }

@@ -15,7 +15,6 @@ import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.pubsub.PubSubLimits;
-import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.lifecycle.family.CommandFamilies;
 import java.time.Clock;
@@ -46,7 +45,7 @@ final class TestRoutes {
     }
 
     private static CommandFamilies families(DataNode node, CommandExecutor loop) {
-        PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         ChangeFeed feed = new ChangeFeed(node, null, ChangeFeedLimits.DEFAULTS);
         return new CommandFamilies(
                 loop,

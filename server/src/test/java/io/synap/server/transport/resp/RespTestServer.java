@@ -24,7 +24,6 @@ import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.data.pubsub.PubSubLimits;
-import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -85,7 +84,7 @@ public final class RespTestServer implements AutoCloseable {
                 new SplittableRandom(1));
         RespSettings settings =
                 change.apply(RespSettings.defaults("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
-        pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         LiveSettings live = new LiveSettings(SynapConfig.defaults());
         server = new RespServer(
                 vertx,

@@ -1,0 +1,86 @@
+package io.synap.server.cluster.membership;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.replication.raft.ClusterStatus;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.node.DataNode;
+import java.util.Locale;
+import java.util.stream.IntStream;
+
+/** Metrics of the cluster, as far as this member knows it without asking others. Stateless. */
+public record ClusterMetrics(ClusterMembership membership, DataNode node) implements MetricSource {
+    /** Every member has this metric, also before it takes part. */
+    public static void leaderKnown(MetricFamilies families, boolean known) {
+        families.gauge(
+                "cluster_leader_known",
+                "Whether this member knows the leader of its cluster.",
+                points -> points.add(known ? 1 : 0));
+    }
+
+    private void collectGroups(MetricFamilies families) {
+        families.gauge("cluster_shards", "Shards by their state on this member.", points -> {
+            for (ShardPlacement.State state : ShardPlacement.State.values()) {
+                long count = IntStream.range(0, HashSlots.SHARDS)
+                        .filter(shard -> node.engine().shard(shard).placement().state() == state)
+                        .count();
+                points.add(count, "state", state.name().toLowerCase(Locale.ROOT));
+            }
+        });
+        families.gauge("cluster_group_answers", "Whether the leader of another group answers this member.", points -> {
+            for (int group : node.groups().others()) {
+                points.add(node.groups().leader(group) == null ? 0 : 1, "group", Integer.toString(group));
+            }
+        });
+    }
+
+    @Override
+    public void collect(MetricFamilies families) {
+        ClusterStatus status = membership.status();
+        leaderKnown(families, status != null && !status.leader().isEmpty());
+        collectGroups(families);
+        if (status == null) {
+            return;
+        }
+        families.gauge(
+                "cluster_term",
+                "Number of the last election, as far as this member knows.",
+                points -> points.add(status.term()));
+        families.counter(
+                "cluster_leader_changes_total",
+                "How often this member was told of another leader.",
+                points -> points.add(membership.leaderChanges()));
+        families.gauge(
+                "cluster_clock_ahead_seconds",
+                "How far the clock of this member is ahead of that of the cluster.",
+                points -> points.add(node.time().aheadOfClusterMillis() / 1000.0));
+        if (!status.leader().equals(membership.name())) {
+            return;
+        }
+        families.gauge("cluster_member_answers", "Whether a member answers the leader, which reports this.", points -> {
+            for (ClusterStatus.MemberProgress each : status.members()) {
+                points.add(each.reachable() ? 1 : 0, "member", each.member().name());
+            }
+        });
+        families.counter(
+                "cluster_differences_total",
+                "How often a member has told the leader, which reports this, that its data differs.",
+                points -> {
+                    for (ClusterStatus.MemberProgress each : status.members()) {
+                        String name = each.member().name();
+                        points.add(membership.divergenceReports().getOrDefault(name, 0L), "member", name);
+                    }
+                });
+        families.gauge(
+                "cluster_entries_behind",
+                "Entries that were agreed on, and that a member has not confirmed to the leader, which reports this.",
+                points -> {
+                    for (ClusterStatus.MemberProgress each : status.members()) {
+                        if (each.lag() >= 0) {
+                            points.add(each.lag(), "member", each.member().name());
+                        }
+                    }
+                });
+    }
+}

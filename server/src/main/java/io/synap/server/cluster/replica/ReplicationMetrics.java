@@ -1,0 +1,100 @@
+package io.synap.server.cluster.replica;
+
+import io.synap.replication.replica.PrimaryStatus;
+import io.synap.replication.replica.ReplicaRegistry;
+import io.synap.replication.replica.ReplicaStatus;
+import io.synap.replication.replica.ReplicationLag;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.node.ReplicationRole;
+import java.util.Locale;
+import java.util.function.ToDoubleFunction;
+
+/** Metrics of replication. Stateless. The list of replicas has a limited length, and so have their names. */
+public record ReplicationMetrics(ReplicationService replication) implements MetricSource {
+    private static final double MILLIS = 1000;
+
+    @Override
+    public void collect(MetricFamilies families) {
+        ReplicationState state = replication.state();
+        families.gauge("replication_role", "1 for the role of this server, 0 for the others.", points -> {
+            for (ReplicationRole role : ReplicationRole.values()) {
+                points.add(role == state.role() ? 1 : 0, "role", role.name().toLowerCase(Locale.ROOT));
+            }
+        });
+        families.gauge(
+                "replication_offset",
+                "Number of operations in the data of this server. A replica that has everything has as many as its"
+                        + " primary.",
+                points -> points.add(state.operations()));
+        PrimaryStatus primary = state.primary();
+        if (primary != null) {
+            families.gauge(
+                    "replication_primary_connected",
+                    "Whether this replica receives data from its primary.",
+                    points -> points.add(primary.stage() == PrimaryStatus.Stage.CONNECTING ? 0 : 1));
+            families.counter(
+                    "replication_operations_total",
+                    "Operations that were sent to replicas, or applied from the primary.",
+                    points -> points.add(replication.applied(), "operation", "apply", "status", "success"));
+        }
+        ReplicaRegistry replicas = replication.replicas();
+        if (replicas != null) {
+            collect(families, replicas);
+            lags(families, state);
+        }
+    }
+
+    private static void collect(MetricFamilies families, ReplicaRegistry replicas) {
+        families.gauge(
+                "replication_connected_replicas",
+                "Replicas that are connected to this server.",
+                points -> points.add(replicas.connected()));
+        families.counter(
+                "replication_operations_total",
+                "Operations that were sent to replicas, or applied from the primary.",
+                points -> points.add(replicas.sentOperations(), "operation", "send", "status", "success"));
+        families.counter(
+                "replication_bytes_total",
+                "Bytes that were sent to replicas.",
+                points -> points.add(replicas.sentBytes()));
+        families.counter(
+                "replication_copies_total",
+                "Complete copies of the data that were sent to replicas, and those that ended early.",
+                points -> {
+                    points.add(replicas.fullSyncs(), "status", "success");
+                    points.add(replicas.failedFullSyncs(), "status", "failed");
+                });
+    }
+
+    private static void lags(MetricFamilies families, ReplicationState state) {
+        lag(
+                families,
+                state,
+                "operations",
+                "Operations that a connected replica has not applied.",
+                ReplicationLag::operations);
+        lag(families, state, "bytes", "Size in the log of what a replica has not applied.", ReplicationLag::bytes);
+        lag(
+                families,
+                state,
+                "seconds",
+                "Age of the oldest operation that a replica has not applied.",
+                lag -> lag.millis() / MILLIS);
+    }
+
+    private static void lag(
+            MetricFamilies families,
+            ReplicationState state,
+            String unit,
+            String help,
+            ToDoubleFunction<ReplicationLag> value) {
+        families.gauge("replication_lag_" + unit, help, points -> {
+            for (ReplicaStatus each : state.replicas()) {
+                if (each.stage() != ReplicaStatus.Stage.AWAY) {
+                    points.add(value.applyAsDouble(each.applied()), "replica_id", each.name());
+                }
+            }
+        });
+    }
+}

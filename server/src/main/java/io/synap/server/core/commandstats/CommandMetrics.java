@@ -1,0 +1,98 @@
+package io.synap.server.core.commandstats;
+
+import io.synap.server.core.metrics.BoundedLabelValues;
+import io.synap.server.core.metrics.Histogram;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.TrafficSource;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/** The metrics of the commands of all transports. Thread-safe; each event loop requests counters that only it writes. */
+public final class CommandMetrics implements TrafficSource {
+    private final KvMetrics kv = new KvMetrics();
+    private final Map<ResourceMetricFamily, PerResourceMetrics> named = new EnumMap<>(ResourceMetricFamily.class);
+    private final ConsumerProcessingMetrics processing;
+    private final StreamEventMetrics events;
+
+    /**
+     * @param namesMax how many resources of a family get their own label value
+     * @param ephemeralRoomPrefix rooms with this prefix get none
+     */
+    public CommandMetrics(int namesMax, String ephemeralRoomPrefix) {
+        for (ResourceMetricFamily family : ResourceMetricFamily.values()) {
+            BoundedLabelValues names = new BoundedLabelValues(
+                    namesMax, name -> family == ResourceMetricFamily.STREAM && name.startsWith(ephemeralRoomPrefix));
+            named.put(family, new PerResourceMetrics(family, names));
+        }
+        this.events = new StreamEventMetrics(names(ResourceMetricFamily.STREAM));
+        this.processing = new ConsumerProcessingMetrics(named.values());
+    }
+
+    /** The label values of a family, which its gauges share with its counters. */
+    public BoundedLabelValues names(ResourceMetricFamily family) {
+        return Objects.requireNonNull(named.get(family)).names;
+    }
+
+    public KvCounters newKvCounters() {
+        return kv.counters.add();
+    }
+
+    public KvTimer newKvTimer() {
+        return kv.timers.add();
+    }
+
+    public PerResourceCounters newNamedCounters(ResourceMetricFamily family) {
+        return Objects.requireNonNull(named.get(family)).counters.add();
+    }
+
+    public StreamEventCounters newEventCounters() {
+        return events.counters.add();
+    }
+
+    /** Receives the milliseconds that consumers have needed for each event, from one more event loop. */
+    public LongConsumer newProcessingTimer() {
+        Histogram own = processing.durations.add();
+        return millis -> own.recordOwned(1, millis);
+    }
+
+    /** The number of key-value operations with this outcome since the start. */
+    public long kvOperations(KvOperationLabel command, KvStatusLabel outcome) {
+        return kv.total(command, outcome);
+    }
+
+    /** The number of key-value operations with this outcome since the start. */
+    public long kvOperations(KvStatusLabel outcome) {
+        return Stream.of(KvOperationLabel.values())
+                .mapToLong(command -> kv.total(command, outcome))
+                .sum();
+    }
+
+    @Override
+    public void collect(MetricFamilies families) {
+        kv.collect(families);
+        named.values().forEach(family -> family.collect(families));
+        processing.collect(families);
+        events.collect(families);
+    }
+
+    @Override
+    public void forEachDuration(BiConsumer<String, Histogram> action) {
+        for (KvOperationLabel command : KvOperationLabel.values()) {
+            action.accept("kv." + command.label(), kv.durations(command));
+        }
+        named.values().forEach(family -> family.forEachDuration(action));
+    }
+
+    @Override
+    public boolean isTimed(String operation) {
+        String label = operation.substring(operation.indexOf('.') + 1);
+        return operation.equals("kv." + KvOperationLabel.ofLabel(label).label())
+                || named.keySet().stream()
+                        .anyMatch(family ->
+                                operation.equals(family.prefix() + "." + family.operation(family.operation(label))));
+    }
+}

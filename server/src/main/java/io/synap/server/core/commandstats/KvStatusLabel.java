@@ -1,0 +1,15 @@
+package io.synap.server.core.commandstats;
+
+import java.util.Locale;
+
+/** The values of the label {@code status}. */
+public enum KvStatusLabel {
+    SUCCESS,
+    /** It succeeded, and the key did not exist. */
+    MISS,
+    ERROR;
+
+    String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,46 @@
+package io.synap.server.core.commandstats;
+
+import io.synap.protocol.operation.AppendedEventCursor;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.server.core.metrics.BoundedLabelValues;
+import io.synap.server.core.metrics.CounterArray;
+import io.synap.server.core.metrics.LabelSlotCache;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/** The events that one event loop has appended, by room and type. Written by that loop only; any thread can read it. */
+public final class StreamEventCounters {
+    private final LabelSlotCache rooms;
+    private final LabelSlotCache types;
+    private final int typeCount;
+    /** By room; created with the room's first event. */
+    private final AtomicReferenceArray<@Nullable CounterArray> rows;
+
+    private final AppendedEventCursor events = new AppendedEventCursor();
+
+    StreamEventCounters(BoundedLabelValues rooms, BoundedLabelValues types) {
+        this.rooms = new LabelSlotCache(rooms);
+        this.types = new LabelSlotCache(types);
+        this.typeCount = types.slotCount();
+        this.rows = new AtomicReferenceArray<>(rooms.slotCount());
+    }
+
+    /** Counts the events of an encoded ROOM_APPEND that was applied. */
+    public void appended(long operation) {
+        int room = rooms.slotOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), true);
+        CounterArray row = rows.getPlain(room);
+        if (row == null) {
+            row = new CounterArray(typeCount);
+            rows.set(room, row);
+        }
+        events.of(operation);
+        while (events.next()) {
+            row.addOwned(types.slotOf(events.type(), events.typeLength(), true), 1);
+        }
+    }
+
+    long get(int room, int type) {
+        CounterArray row = rows.get(room);
+        return row == null ? 0 : row.get(type);
+    }
+}

@@ -1,0 +1,127 @@
+package io.synap.server.core.durability;
+
+import io.synap.replication.NodePersistence;
+import io.synap.replication.log.LogCapacity;
+import io.synap.replication.log.LogPosition;
+import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.server.core.metrics.Histogram;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.TrafficSource;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The metrics of the log and the snapshots. Thread-safe. */
+public final class PersistenceMetrics implements TrafficSource {
+    private static final String FSYNC = "log.fsync";
+
+    private final Histogram fsyncs = Histogram.ofRequests();
+    private final @Nullable NodePersistence persistence;
+
+    /** @param persistence null if it is disabled; then there are no metrics */
+    public PersistenceMetrics(@Nullable NodePersistence persistence) {
+        this.persistence = persistence;
+        if (persistence != null) {
+            persistence.log().onSyncDuration(fsyncs::record);
+        }
+    }
+
+    /** The size of the log on disk, without the space that is reserved for later records. */
+    public static long logBytes(NodePersistence persistence) {
+        LogPosition end = persistence.log().storedEnd();
+        long bytes = end.offset();
+        long segment = end.segment();
+        long size;
+        do {
+            segment--;
+            // 0 for a file that does not exist: earlier segments were deleted after a snapshot.
+            size = SegmentNames.path(persistence.directory(), segment).toFile().length();
+            bytes += size;
+        } while (size > 0);
+        return bytes;
+    }
+
+    @Override
+    public void forEachDuration(BiConsumer<String, Histogram> action) {
+        action.accept(FSYNC, fsyncs);
+    }
+
+    @Override
+    public boolean isTimed(String operation) {
+        return operation.equals(FSYNC);
+    }
+
+    @Override
+    public void collect(MetricFamilies families) {
+        if (persistence != null) {
+            collectLog(families, persistence);
+            collectSnapshots(families, persistence);
+            collectStorage(families, persistence);
+        }
+    }
+
+    private void collectLog(MetricFamilies families, NodePersistence stored) {
+        families.counter(
+                "log_bytes_written_total",
+                "Bytes written to the operation log.",
+                points -> points.add(stored.log().written()));
+        families.gauge("log_bytes", "Bytes of the operation log on disk.", points -> points.add(logBytes(stored)));
+        families.gauge(
+                "log_disk_full",
+                "1 while writes are refused because the disk has no space for the operation log, otherwise 0.",
+                points -> points.add(stored.log().capacity() != LogCapacity.ENOUGH ? 1 : 0));
+        families.gauge(
+                "log_disk_wait_seconds",
+                "For how long the present write or fsync of the operation log has been waiting for the disk.",
+                points -> points.add(stored.log().diskWaitNanos() / 1e9));
+        families.counter("log_fsync_total", "Fsyncs of the operation log.", points -> points.add(fsyncs.count()));
+        families.histogram(
+                "log_fsync_duration_seconds", "Duration of fsyncs of the operation log.", points -> points.add(fsyncs));
+    }
+
+    private static void collectSnapshots(MetricFamilies families, NodePersistence stored) {
+        List<SnapshotInfo> kept = stored.manifest().manifest().snapshots();
+        families.gauge(
+                "snapshot_last_success_timestamp_seconds",
+                "Time of the last complete snapshot, in seconds since 1970; 0 if there is none.",
+                points -> points.add(kept.isEmpty() ? 0 : kept.getFirst().takenMillis() / 1000.0));
+        families.gauge(
+                "snapshot_last_bytes",
+                "Size of the last complete snapshot; 0 if there is none.",
+                points -> points.add(kept.isEmpty() ? 0 : kept.getFirst().bytes()));
+        families.gauge(
+                "snapshot_last_duration_seconds",
+                "Duration of the last snapshot since the start; 0 if there is none.",
+                points -> points.add(stored.snapshots().lastDurationNanos() / 1e9));
+        families.counter(
+                "snapshots_total",
+                "Complete snapshots.",
+                points -> points.add(stored.snapshots().taken()));
+        families.counter(
+                "snapshot_failures_total",
+                "Snapshots that failed.",
+                points -> points.add(stored.snapshots().failures()));
+        families.gauge(
+                "snapshots_failing",
+                "1 while snapshots fail repeatedly, so that the operation log grows, otherwise 0.",
+                points -> points.add(stored.snapshots().isFailing() ? 1 : 0));
+    }
+
+    /** The same under the names that dashboards of other stores use. */
+    private void collectStorage(MetricFamilies families, NodePersistence stored) {
+        families.counter("storage_operations_total", "Fsyncs of the log, and snapshots.", points -> {
+            points.add(fsyncs.count(), "operation", "fsync", "status", "success");
+            points.add(stored.snapshots().taken(), "operation", "snapshot", "status", "success");
+            points.add(stored.snapshots().failures(), "operation", "snapshot", "status", "error");
+        });
+        families.histogram(
+                "storage_operation_duration_seconds",
+                "Duration of fsyncs of the log.",
+                points -> points.add(fsyncs, "operation", "fsync"));
+        families.counter(
+                "storage_bytes_transferred_total",
+                "Bytes written to the log.",
+                points -> points.add(stored.log().written(), "direction", "write"));
+    }
+}

@@ -1,0 +1,110 @@
+package io.synap.server.data.topic;
+
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.data.stream.StreamGauges;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * The metrics of topics and exclusive groups. Called by the scraping thread. The first series of a family have their
+ * own labels, up to a maximum; the others are added up as {@code other}.
+ */
+public final class TopicMetrics implements MetricSource {
+
+    private static final String OTHER = "other";
+
+    private final TopicGauges gauges;
+    private final int seriesMax;
+
+    public TopicMetrics(DataNode node, int seriesMax) {
+        this(new TopicGaugeReader(node), seriesMax);
+    }
+
+    TopicMetrics(TopicGauges gauges, int seriesMax) {
+        this.gauges = gauges;
+        this.seriesMax = seriesMax;
+    }
+
+    @Override
+    public void collect(MetricFamilies families) {
+        collectGroups(families);
+        Bounded events = new Bounded("topic", "partition");
+        Bounded bytes = new Bounded("topic", "partition");
+        Bounded offsets = new Bounded("topic", "partition");
+        gauges.partitions(partition -> {
+            Supplier<List<String>> labels = () -> List.of(partition.topic(), Integer.toString(partition.number()));
+            events.add(partition.events(), labels);
+            bytes.add(partition.bytes(), labels);
+            offsets.add(partition.nextOffset(), labels);
+        });
+        families.gauge("partition_events", "Events in partitions.", events::write);
+        families.gauge("partition_bytes", "Bytes of events in partitions.", bytes::write);
+        families.gauge("partition_next_offset", "Next offsets of partitions.", offsets::write);
+    }
+
+    private void collectGroups(MetricFamilies families) {
+        Bounded members = new Bounded("group", "topic");
+        Bounded lags = new Bounded("group", "topic");
+        Bounded offsets = new Bounded("group", "topic", "partition");
+        gauges.groups(group -> {
+            members.add(group.members(), () -> List.of(group.name(), group.source()));
+            lags.add(group.lag(), () -> List.of(group.name(), group.source()));
+            for (int i = 0; i < group.committed().size(); i++) {
+                int partition = i;
+                offsets.add(
+                        Math.max(0, group.committed().get(partition)),
+                        () -> List.of(group.name(), group.source(), Integer.toString(partition)));
+            }
+        });
+        families.gauge("consumer_group_members", "Members of exclusive groups.", members::write);
+        families.gauge(
+                StreamGauges.GROUP_LAG,
+                StreamGauges.GROUP_LAG_HELP,
+                points -> lags.write(
+                        (lag, group) -> StreamGauges.addLag(points, lag.longValue(), "exclusive", group[1], group[3])));
+        families.gauge("consumer_group_committed_offset", "Committed offsets of exclusive groups.", offsets::write);
+    }
+
+    private record Series(long value, List<String> labels) {}
+
+    /** The series of one family. It keeps only those that are shown, because groups can have millions of offsets. */
+    private final class Bounded {
+        private final String[] names;
+        private final List<Series> shown = new ArrayList<>();
+        private boolean hasOthers;
+        private long others;
+
+        Bounded(String... names) {
+            this.names = names;
+        }
+
+        void add(long value, Supplier<List<String>> labels) {
+            if (shown.size() < seriesMax) {
+                shown.add(new Series(value, labels.get()));
+            } else {
+                hasOthers = true;
+                others += value;
+            }
+        }
+
+        void write(MetricFamilies.Points<Number> points) {
+            shown.forEach(each -> points.add(each.value(), labels(each.labels())));
+            if (hasOthers) {
+                points.add(others, labels(Collections.nCopies(names.length, OTHER)));
+            }
+        }
+
+        private String[] labels(List<String> values) {
+            String[] labels = new String[2 * names.length];
+            for (int i = 0; i < names.length; i++) {
+                labels[2 * i] = names[i];
+                labels[2 * i + 1] = values.get(i);
+            }
+            return labels;
+        }
+    }
+}

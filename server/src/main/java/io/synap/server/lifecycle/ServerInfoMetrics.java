@@ -1,0 +1,28 @@
+package io.synap.server.lifecycle;
+
+import io.synap.server.core.logging.Logging;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.node.DataNode;
+
+/** The version of the server, its active users and its own log. Thread-safe. */
+record ServerInfoMetrics(DataNode node) implements MetricSource {
+    @Override
+    public void collect(MetricFamilies families) {
+        families.gauge(
+                "build_info",
+                "1, with the server's version.",
+                points -> points.add(1, "version", ServerVersion.current()));
+        families.gauge(
+                "users_active",
+                "Different users with an open connection.",
+                points -> points.add(node.clients().users()));
+        families.counter(
+                "log_lines_total",
+                "Lines of the server's log, by whether the output has accepted them or they were dropped.",
+                points -> {
+                    points.add(Logging.counts().written(), "status", "success");
+                    points.add(Logging.counts().dropped(), "status", "dropped");
+                });
+    }
+}
