@@ -1,7 +1,11 @@
 package io.synap.server.core.command;
 
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
 import java.util.List;
 
 /** The commands of the performance monitor, part of {@link CommandCatalogue}. */
@@ -44,7 +48,7 @@ public final class PerformanceCommandCatalogue {
 
     /** It needs the same permission as the metrics. */
     private static CommandSpec read(String verb, String summary) {
-        return command(Permission.READ, verb, summary).onAll();
+        return command(Permission.READ, verb, summary).with(CommandTrait.ON_ALL_NAMES);
     }
 
     /** It changes the stored baselines. */

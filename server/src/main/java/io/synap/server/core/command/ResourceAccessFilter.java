@@ -1,10 +1,11 @@
 package io.synap.server.core.command;
 
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.Permission;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.queue.InternalQueues;
 import java.util.function.Predicate;
@@ -25,7 +26,16 @@ public final class ResourceAccessFilter {
     private ResourceAccessFilter(CommandSpec command, EffectivePermissions rights) {
         this.command = command;
         this.rights = rights;
-        this.all = command.allowsAll(rights);
+        this.all = rights.isUnlimited() || allowsAll(command, rights);
+    }
+
+    private static boolean allowsAll(CommandSpec command, EffectivePermissions rights) {
+        for (Permission each : command.needs()) {
+            if (!rights.allowAll(command.domain(), each)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     public static ResourceAccessFilter of(CommandSpec command, EffectivePermissions rights) {
@@ -53,7 +63,16 @@ public final class ResourceAccessFilter {
 
     /** Whether it contains a name in native memory. */
     public boolean contains(long name, int length) {
-        return all || command.allows(rights, name, length);
+        return all || allows(name, length);
+    }
+
+    private boolean allows(long name, int length) {
+        for (Permission each : command.needs()) {
+            if (!rights.allow(command.domain(), each, name, length)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**
@@ -71,7 +90,9 @@ public final class ResourceAccessFilter {
     /** @throws SynapException NO_PERMISSION, with the missing permission, if it does not contain the name */
     public void require(NativeRange name) {
         if (!all) {
-            command.require(rights, name);
+            for (Permission each : command.needs()) {
+                rights.require(command.domain(), each, name);
+            }
         }
     }
 
@@ -102,7 +123,9 @@ public final class ResourceAccessFilter {
      */
     public void requirePattern(byte[] pattern) {
         if (!all) {
-            command.requirePattern(rights, pattern);
+            for (Permission each : command.needs()) {
+                rights.requirePattern(command.domain(), each, pattern);
+            }
         }
     }
 }

@@ -1,10 +1,14 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFlag.BLOCKING;
-import static io.synap.server.core.command.CommandFlag.DENYOOM;
-import static io.synap.server.core.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.BLOCKING;
+import static io.synap.protocol.command.CommandFlag.DENYOOM;
+import static io.synap.protocol.command.CommandFlag.FAST;
 
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -101,14 +105,14 @@ final class SortedSetCommandCatalogue {
                                 "Sorts a list, set or sorted set, and returns or stores the result.")
                         .unnamed()
                         .needs(Permission.READ, Permission.WRITE)
-                        .dangerous()
+                        .with(CommandTrait.DANGEROUS)
                         .redis("SORT", -2, KeySpec.ONE.storing(2), DENYOOM),
                 CommandSpec.read(
                                 CommandFamily.KEY,
                                 "key.sort_ro",
                                 "Sorts a list, set or sorted set, and returns the result.")
                         .unnamed()
-                        .dangerous()
+                        .with(CommandTrait.DANGEROUS)
                         .redis("SORT_RO", -2, KeySpec.ONE));
     }
 

@@ -1,11 +1,18 @@
 package io.synap.server.core.command;
 
-import static io.synap.server.core.command.CommandFlag.BLOCKING;
-import static io.synap.server.core.command.CommandFlag.DENYOOM;
-import static io.synap.server.core.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommandFlag.BLOCKING;
+import static io.synap.protocol.command.CommandFlag.DENYOOM;
+import static io.synap.protocol.command.CommandFlag.FAST;
 
-import io.synap.server.core.quota.RateLimitClass;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.ResourceKind;
+import io.synap.protocol.command.RetrySafety;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -68,13 +75,13 @@ final class StreamCommandCatalogue {
                 read("consume", "Returns the events of a room from an offset on, and can wait for them.")
                         .takes("from_offset?:integer limit?:integer wait_ms?:integer")
                         .answers("events:array next_offset:integer")
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .redis("SREAD", -4, KeySpec.ONE),
                 read("read", "Returns a page of a room's events, and can wait for them.")
                         .takes("from?:string limit?:integer wait_ms?:integer reverse?:boolean correlation_id?:string"
                                 + " cursor?:string")
                         .answers(LIST)
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .countedAs("consume"),
                 read("get", "Returns one event.")
                         .takes("offset:integer")
@@ -91,7 +98,7 @@ final class StreamCommandCatalogue {
                                 CommandFamily.STREAM,
                                 "stream.xread",
                                 "Returns the events after an id, and can wait for them.")
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .redis("XREAD", -4, KeySpec.AFTER_STREAMS, BLOCKING)
                         .unnamed()
                         .countedAs("consume"),
@@ -192,12 +199,12 @@ final class StreamCommandCatalogue {
                 ofGroup("receive", "Delivers events of a group to a consumer, and can wait for them.")
                         .takes("consumer:string limit?:integer lease_ms?:integer no_ack?:boolean wait_ms?:integer")
                         .answers("data:array")
-                        .waiting(),
+                        .with(CommandTrait.WAITS),
                 CommandSpec.write(
                                 CommandFamily.STREAM,
                                 "stream.xreadgroup",
                                 "Delivers events of a group to a consumer, and can wait for them.")
-                        .waiting()
+                        .with(CommandTrait.WAITS)
                         .needs(Permission.READ)
                         .redis("XREADGROUP", -7, KeySpec.AFTER_STREAMS, BLOCKING)
                         .unnamed()

@@ -1,11 +1,12 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.admin.SystemHandlers;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonResultEncoder;
-import io.synap.server.data.completion.OperationRequester;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,9 +44,7 @@ final class SystemRoutes {
         all.add(HttpRoute.get("/ready", this::ready)
                 .command("server.health", "The same as /health/ready, at the path where clients of Loki ask.")
                 .answers("status:string reason?:string"));
-        all.add(HttpRoute.put(PREFIX + "/config/{name}")
-                .taking(HttpRoute.Body.JSON)
-                .command("config.set"));
+        all.add(HttpRoute.put(PREFIX + "/config/{name}").taking(Route.Body.JSON).command("config.set"));
         all.add(ProfileRoute.route());
         all.add(HttpRoute.get(PREFIX + "/slowlog").command("slowlog.list"));
         all.add(HttpRoute.delete(PREFIX + "/slowlog").command("slowlog.reset"));

@@ -9,8 +9,9 @@ import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.analysis.tokenbudget.DetailTier;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.FieldSchema;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.List;
 import java.util.Locale;
@@ -39,8 +40,9 @@ record McpToolArgument(String name, String type, boolean required, String descri
     private static final Set<String> POSITIVE = Set.of("limit", "ttl", "lease_ms", "lag_ms");
 
     static McpToolArgument of(String field, String description, String... choices) {
-        FieldSchema.Field parsed = FieldSchema.of(field).fields().getFirst();
-        return new McpToolArgument(parsed.name(), parsed.type(), parsed.required(), description, List.of(choices));
+        Field parsed = FieldSchema.of(field).fields().getFirst();
+        return new McpToolArgument(
+                parsed.name(), parsed.type().kind(), parsed.required(), description, List.of(choices));
     }
 
     /** Several providers of models refuse a schema without exactly one type, or an array without {@code items}. */

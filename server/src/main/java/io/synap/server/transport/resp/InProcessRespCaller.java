@@ -11,7 +11,8 @@ import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
-import io.synap.server.data.collection.StreamedReplyElements;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.StreamedReplyElements;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -66,7 +67,7 @@ final class InProcessRespCaller implements RespCaller {
         RespCommandContext call = loop.call();
         long changes = access.changes();
         RespReplyEncoder reply = beginReply();
-        awaitsLog = command.writes() && !access.hasLogSpace(RespCommandDispatcher.logBytes(parsed));
+        awaitsLog = command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(parsed));
         try {
             call.begin(this, parsed, command);
             if (!awaitsLog) {

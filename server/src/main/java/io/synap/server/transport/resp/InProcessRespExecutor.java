@@ -10,6 +10,9 @@ import io.synap.protocol.resp.RespText;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.transport.resp.codec.ReplyBuffer;
+import io.synap.server.transport.resp.key.RespKeyArguments;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +51,7 @@ final class InProcessRespExecutor implements RedisCommandBridge {
     public List<byte[]> keys(List<byte[]> arguments) {
         RespArguments parsed = parse(arguments);
         List<byte[]> keys = new ArrayList<>();
-        for (int each : RespIntrospectionCommands.keys(find(parsed).spec().keys(), parsed, 0)) {
+        for (int each : RespKeyArguments.keys(find(parsed).spec().keys(), parsed, 0)) {
             keys.add(arguments.get(each));
         }
         return keys;
@@ -56,7 +59,7 @@ final class InProcessRespExecutor implements RedisCommandBridge {
 
     @Override
     public int cachedScripts() {
-        return loop.shared().scripts().cache().count();
+        return loop.shared().handlers().cachedScripts();
     }
 
     int replyBytesMax() {

@@ -2,20 +2,26 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.command.CommandFlag;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
+import io.synap.server.transport.resp.codec.DirectBufferAddresses;
+import io.synap.server.transport.resp.codec.MallocBuffer;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.key.RespKeyArguments;
+import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The commands that MULTI queues and EXEC executes. Confined to one event loop; {@link #release} must be called. */
-final class MultiExecTransaction {
+public final class MultiExecTransaction {
     /** They wait for other threads, which would need the shards of the transaction. */
     private static final Set<String> REFUSED = Set.of("SAVE", "SHUTDOWN", "REPLICAOF", "SLAVEOF");
 
@@ -74,7 +80,7 @@ final class MultiExecTransaction {
         release();
     }
 
-    boolean hasFailed() {
+    public boolean hasFailed() {
         return failed;
     }
 
@@ -89,11 +95,11 @@ final class MultiExecTransaction {
         if (command.handler() instanceof SubcommandDispatcher subcommands) {
             var _ = subcommands.find(call);
         }
-        if (REFUSED.contains(spec.redisName()) || RespAclCommands.isAboutUsers(command, arguments)) {
-            throw notAllowed();
+        if (REFUSED.contains(spec.redisName()) || command.isAboutUsers(arguments)) {
+            throw RespCommandEntry.notAllowedInTransaction();
         }
         if (!call.allowed().isAll()) {
-            RespIntrospectionCommands.keys(spec.keys(), arguments, 0).forEach(call::key);
+            RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
         long grows = spec.has(CommandFlag.DENYOOM) ? size : 0;
@@ -109,7 +115,7 @@ final class MultiExecTransaction {
         growth += grows;
         boolean undeclared = UNDECLARED.contains(spec.redisName());
         logBytes += command.writes() || (undeclared && !spec.has(CommandFlag.READONLY))
-                ? RespCommandDispatcher.logBytes(arguments)
+                ? RespCommandEntry.logBytes(arguments)
                 : 0;
         publishes |= command.publishes();
         long used = call.loop().atomic().shardsOf(spec, arguments);
@@ -118,10 +124,6 @@ final class MultiExecTransaction {
             firstSlot = shards == 0 ? ShardRedirectCheck.firstSlot(spec.keys(), arguments) : firstSlot;
             shards |= used;
         }
-    }
-
-    static SynapException notAllowed() {
-        return RespCommandContext.error("Command not allowed inside a transaction");
     }
 
     private void copy(RespArguments arguments, int size, ByteBufAllocator allocator) {
@@ -150,7 +152,7 @@ final class MultiExecTransaction {
      *
      * @throws SynapException if nothing was executed
      */
-    void execute(RespCommandContext call, @Nullable WatchedKeys watch) {
+    public void execute(RespCommandContext call, @Nullable WatchedKeys watch) {
         ShardAccessor access = call.access();
         long named = shards | (watch == null ? 0 : watch.shards());
         access.ensureServed(named, firstSlot < 0 && watch != null ? watch.slot() : firstSlot);
@@ -228,5 +230,22 @@ final class MultiExecTransaction {
         chunks.forEach(ByteBuf::release);
         chunks.clear();
         capacity = 0;
+    }
+
+    /** Replies to a refused EXEC, which ends the transaction. */
+    static void abort(RespClientState client, RespReplyEncoder reply, SynapException reason) {
+        client.endTransaction();
+        ErrorCode code = reason.code();
+        if (code == ErrorCode.MOVED
+                || code == ErrorCode.CROSS_SLOT
+                || code == ErrorCode.SHARD_MOVING
+                || code == ErrorCode.NO_LEADER
+                || code == ErrorCode.STORAGE_FAILED
+                || code == ErrorCode.INTERNAL) {
+            reply.error(reason);
+        } else {
+            String prefix = code.respPrefix().equals("ERR") ? "" : code.respPrefix() + " ";
+            reply.error("EXECABORT Transaction discarded because of: " + prefix + reason.getMessage());
+        }
     }
 }

@@ -1,19 +1,24 @@
 package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.transport.resp.codec.RequestBuffer;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.BufferLimitException;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The connection of one client: input that is not executed, output that is not sent, and whether to read more. Confined to
  * its event loop, except where noted. An idle connection holds no buffer.
  */
-final class RespConnection extends HalfCloseHandler implements RespCaller {
+public final class RespConnection extends HalfCloseHandler implements RespCaller {
     private final RespEventLoop loop;
     private final ChannelHandlerContext context;
     private final RespClientState client;
@@ -24,7 +29,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     private boolean inBatch;
     private boolean leaderMissing;
     /** Created when first needed, since most clients never subscribe. */
-    private @Nullable RespPubSubSubscriber subscriptions;
+    private @Nullable RespPushBuffer subscriptions;
 
     /** @param context of the handler of Vert.x, so that output does not pass through Vert.x */
     RespConnection(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
@@ -33,7 +38,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
         this.client = client;
         this.stops = new ConnectionBlockReasons(this, context.executor());
         this.output = new ConnectionOutput(loop, context, client);
-        this.buffers = new ConnectionBufferAccounting(context.channel(), loop.shared(), client.id());
+        this.buffers = loop.shared().newAccounting(context.channel(), client.id());
         int requestBytesMax = loop.settings().limits().requestBytesMax();
         this.input =
                 new ConnectionInput(this, new RequestBuffer(context.alloc(), buffers::trustedBytes, requestBytesMax));
@@ -53,11 +58,15 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
         return buffers;
     }
 
+    ByteBufAllocator allocator() {
+        return context.alloc();
+    }
+
     ConnectionInput input() {
         return input;
     }
 
-    ConnectionBlockReasons stops() {
+    public ConnectionBlockReasons stops() {
         return stops;
     }
 
@@ -324,17 +333,17 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     }
 
     /** The subscriptions of this connection. */
-    RespPubSubSubscriber subscriptions() {
-        RespPubSubSubscriber own = subscriptions;
+    public RespPushBuffer subscriptions() {
+        RespPushBuffer own = subscriptions;
         if (own == null) {
-            own = new RespPubSubSubscriber(this, loop.shared().pubSub(), context.alloc());
+            own = loop.pushBuffers().create(this);
             subscriptions = own;
         }
         return own;
     }
 
     /** Appends received messages to a reply. */
-    void appendMessages(RespReplyEncoder reply) {
+    public void appendMessages(RespReplyEncoder reply) {
         if (subscriptions != null) {
             subscriptions.writeTo(reply);
         }
@@ -342,7 +351,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     }
 
     /** Sends messages after all earlier output; called outside of a batch. */
-    void push(RespPubSubSubscriber own) {
+    void push(RespPushBuffer own) {
         try {
             own.writeTo(output);
             drain();
@@ -392,7 +401,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
             }
             releaseUnusedPermits();
             if (buffers.isStalled(
-                    nowMillis, output.written(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
+                    nowMillis, client.bytesOut(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
                 throw new BufferLimitException("resp.output_stall_seconds");
             }
         } catch (BufferLimitException limit) {
@@ -418,7 +427,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     // The end
 
     /** Executes nothing more, and closes the connection once all replies are sent. */
-    void closeWhenSent() {
+    public void closeWhenSent() {
         stops.add(ConnectionBlockReasons.CLOSING);
         if (output.held() == null && !inBatch) {
             output.closeWhenSent(stops.has(ConnectionBlockReasons.REFUSED));
@@ -442,7 +451,7 @@ final class RespConnection extends HalfCloseHandler implements RespCaller {
     }
 
     /** As {@link #abort}, from any thread. */
-    void abortFromAnywhere() {
+    public void abortFromAnywhere() {
         context.executor().execute(this::abort);
     }
 

@@ -1,16 +1,12 @@
 package io.synap.server.data.pubsub;
 
-import static io.synap.server.data.pubsub.ChannelPatternTest.bytes;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import io.netty.channel.DefaultEventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.EffectivePermissions;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.core.security.PermissionGrant;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
@@ -26,6 +22,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import static io.synap.server.data.pubsub.ChannelPatternTest.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Delivery on and between event loops. */
 class PubSubServiceTest {

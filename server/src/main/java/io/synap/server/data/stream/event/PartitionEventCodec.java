@@ -1,8 +1,8 @@
 package io.synap.server.data.stream.event;
 
 import io.synap.engine.StorageEngine;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.operation.EventFields;
-import io.synap.server.core.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.value.JsonObjectReader;
@@ -53,7 +53,7 @@ public final class PartitionEventCodec {
         store.room.set(room);
         store.commands().beginAppend(store.room, false);
         for (JsonObjectReader event : events) {
-            input.add(published ? event : KNOWN.check(event), published, traceparent);
+            input.add(published ? event : event.only(KNOWN), published, traceparent);
         }
         return store.commands().endAppend();
     }
