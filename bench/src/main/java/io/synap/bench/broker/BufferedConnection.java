@@ -1,35 +1,26 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.LoopbackSockets;
 import io.synap.bench.system.MeasurementException;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /** A blocking connection with one buffer for requests and one for replies. Confined to one thread. */
 final class BufferedConnection implements AutoCloseable {
-    private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
-    private static final int READ_TIMEOUT_MILLIS = 60_000;
+
     private static final int BUFFER_BYTES = 1 << 17;
 
-    private final Socket socket = new Socket();
+    private final Socket socket;
     private final ByteBuffer out;
     private final ByteBuffer in;
 
     BufferedConnection(int port, ByteOrder order) throws IOException {
         out = ByteBuffer.allocate(BUFFER_BYTES).order(order);
         in = ByteBuffer.allocate(BUFFER_BYTES).order(order).limit(0);
-        try {
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CONNECT_TIMEOUT_MILLIS);
-            socket.setTcpNoDelay(true);
-            socket.setSoTimeout(READ_TIMEOUT_MILLIS);
-        } catch (IOException e) {
-            socket.close();
-            throw e;
-        }
+        socket = LoopbackSockets.socket(port);
     }
 
     /** The requests that are not sent yet. */

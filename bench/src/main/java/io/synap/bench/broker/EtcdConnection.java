@@ -1,6 +1,8 @@
 package io.synap.bench.broker;
 
 import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.LoopbackSockets;
+import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -8,7 +10,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 
@@ -17,8 +18,8 @@ import java.nio.ByteBuffer;
  * time from etcd's cores, while Synap is measured with a plain socket. Confined to one thread.
  */
 final class EtcdConnection implements KeyWriteClient.Link {
-    private static final int READ_TIMEOUT_MILLIS = 60_000;
-    private static final byte[] PREFACE = BlockingRespConnection.ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+
+    private static final byte[] PREFACE = RespClient.ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     private static final byte[] PUT = headers("Put");
     private static final byte[] RANGE = headers("Range");
 
@@ -47,9 +48,7 @@ final class EtcdConnection implements KeyWriteClient.Link {
     private int stream = -1;
 
     EtcdConnection(int port) throws IOException {
-        socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setTcpNoDelay(true);
-        socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+        socket = LoopbackSockets.socket(port);
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
         out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
         out.write(PREFACE);
@@ -142,8 +141,8 @@ final class EtcdConnection implements KeyWriteClient.Link {
         ByteArrayOutputStream block = new ByteArrayOutputStream();
         for (String[] field : fields) {
             block.write(0);
-            sized(block, BlockingRespConnection.ascii(field[0]));
-            sized(block, BlockingRespConnection.ascii(field[1]));
+            sized(block, RespClient.ascii(field[0]));
+            sized(block, RespClient.ascii(field[1]));
         }
         return block.toByteArray();
     }

@@ -1,6 +1,7 @@
 package io.synap.bench.broker;
 
 import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.RespClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -18,7 +19,7 @@ final class HazelcastMapClient extends KvConnection {
     private static final int GET = 0x010200;
     private static final int SIZE = 0x012a00;
     private static final long DEFAULT_TTL = -1;
-    private static final byte[] MAP = BlockingRespConnection.ascii("bench");
+    private static final byte[] MAP = RespClient.ascii("bench");
 
     private static final int BYTE_ARRAY = -12;
     /** A serialized array begins with a hash for its partition, its type, and its length. */

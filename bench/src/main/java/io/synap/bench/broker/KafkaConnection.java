@@ -1,5 +1,6 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,7 +60,7 @@ final class KafkaConnection implements AutoCloseable {
 
     KafkaConnection(int port, String topic) throws IOException {
         this.link = new BufferedConnection(port, ByteOrder.BIG_ENDIAN);
-        this.topic = BlockingRespConnection.ascii(topic);
+        this.topic = RespClient.ascii(topic);
     }
 
     /** Creates the topic with one partition and one replica, and waits until the broker leads it. */

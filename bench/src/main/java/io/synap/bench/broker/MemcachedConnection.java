@@ -1,6 +1,7 @@
 package io.synap.bench.broker;
 
 import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,16 +12,14 @@ import java.util.Arrays;
 final class MemcachedConnection extends KvConnection {
     private static final int LINE_BYTES_MAX = 1024;
     private static final String ITEMS = "STAT curr_items ";
-    private static final byte[] SET = BlockingRespConnection.ascii("set ");
-    private static final byte[] SET_END =
-            BlockingRespConnection.ascii(" 0 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
-    private static final byte[] STORED = BlockingRespConnection.ascii("STORED\r\n");
-    private static final byte[] GET = BlockingRespConnection.ascii("get");
-    private static final byte[] VALUE = BlockingRespConnection.ascii("VALUE ");
-    private static final byte[] VALUE_END =
-            BlockingRespConnection.ascii(" 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
-    private static final byte[] END = BlockingRespConnection.ascii("END\r\n");
-    private static final byte[] LINE_END = BlockingRespConnection.ascii("\r\n");
+    private static final byte[] SET = RespClient.ascii("set ");
+    private static final byte[] SET_END = RespClient.ascii(" 0 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
+    private static final byte[] STORED = RespClient.ascii("STORED\r\n");
+    private static final byte[] GET = RespClient.ascii("get");
+    private static final byte[] VALUE = RespClient.ascii("VALUE ");
+    private static final byte[] VALUE_END = RespClient.ascii(" 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
+    private static final byte[] END = RespClient.ascii("END\r\n");
+    private static final byte[] LINE_END = RespClient.ascii("\r\n");
 
     private final BufferedConnection link;
 
@@ -62,7 +61,7 @@ final class MemcachedConnection extends KvConnection {
 
     @Override
     public long size() throws IOException {
-        link.out().put(BlockingRespConnection.ascii("stats\r\n"));
+        link.out().put(RespClient.ascii("stats\r\n"));
         link.send();
         long items = -1;
         for (String line = line(); line.startsWith("STAT "); line = line()) {

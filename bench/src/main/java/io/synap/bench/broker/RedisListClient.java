@@ -1,5 +1,7 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.RespClient;
+import io.synap.bench.load.RespRequest;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -22,7 +24,7 @@ public final class RedisListClient implements BrokerClient {
 
     @Override
     public BrokerPublisher publisher(int port, String queue) throws IOException {
-        return new RespPublisher(new BlockingRespConnection(port), (request, count) -> {
+        return new RespPublisher(new RespClient(port), (request, count) -> {
             byte[] payload = BenchmarkPayload.copy();
             request.begin(2 + count).word("RPUSH").word(queue);
             for (int i = 0; i < count; i++) {
@@ -34,24 +36,23 @@ public final class RedisListClient implements BrokerClient {
 
     @Override
     public BrokerConsumer taker(int port, String queue, int batch) throws IOException {
-        return new Mover(
-                new BlockingRespConnection(port), queue, queue + ":taken:" + receivers.incrementAndGet(), batch);
+        return new Mover(new RespClient(port), queue, queue + ":taken:" + receivers.incrementAndGet(), batch);
     }
 
     @Override
     public long held(int port, String queue) throws IOException {
-        return BlockingRespConnection.ask(port, "LLEN", queue);
+        return RespClient.ask(port, "LLEN", queue);
     }
 
     /** Confined to one thread. */
     private static final class Mover implements BrokerConsumer {
-        private final BlockingRespConnection link;
+        private final RespClient link;
         private final int batch;
         private final String own;
         private final RespRequest trim = new RespRequest();
         private final RespRequest moves = new RespRequest();
 
-        Mover(BlockingRespConnection link, String queue, String own, int batch) {
+        Mover(RespClient link, String queue, String own, int batch) {
             this.link = link;
             this.own = own;
             this.batch = batch;

@@ -1,16 +1,17 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.RespClient;
 import java.io.IOException;
 
 /** Pipelines of SET and GET. Confined to one thread. */
 final class RespKvConnection extends KvConnection {
-    private static final byte[] SET = BlockingRespConnection.ascii("SET");
-    private static final byte[] GET = BlockingRespConnection.ascii("GET");
+    private static final byte[] SET = RespClient.ascii("SET");
+    private static final byte[] GET = RespClient.ascii("GET");
 
-    private final BlockingRespConnection link;
+    private final RespClient link;
 
     RespKvConnection(int port) throws IOException {
-        link = new BlockingRespConnection(port);
+        link = new RespClient(port);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.RespClient;
+import io.synap.bench.load.RespRequest;
 import java.io.IOException;
 
 /** Sends the same encoded request repeatedly and reads its replies. Confined to one thread. */
@@ -10,13 +12,13 @@ final class RespPublisher implements BrokerPublisher {
         int encode(RespRequest request, int count);
     }
 
-    private final BlockingRespConnection link;
+    private final RespClient link;
     private final Encoder encoder;
     private final RespRequest prepared = new RespRequest();
     private int preparedCount;
     private int replies;
 
-    RespPublisher(BlockingRespConnection link, Encoder encoder) {
+    RespPublisher(RespClient link, Encoder encoder) {
         this.link = link;
         this.encoder = encoder;
     }

@@ -1,5 +1,6 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 
@@ -14,7 +15,7 @@ public final class RespStreamClient implements BrokerClient {
 
     @Override
     public BrokerPublisher publisher(int port, String room) throws IOException {
-        return new RespPublisher(new BlockingRespConnection(port), (request, count) -> {
+        return new RespPublisher(new RespClient(port), (request, count) -> {
             byte[] payload = BenchmarkPayload.copy();
             for (int i = 0; i < count; i++) {
                 request.begin(5).word("XADD").word(room).word("*").word(FIELD).word(payload);
@@ -25,23 +26,23 @@ public final class RespStreamClient implements BrokerClient {
 
     @Override
     public BrokerConsumer taker(int port, String room, int batch) throws IOException {
-        return new RangeReader(new BlockingRespConnection(port), room, batch);
+        return new RangeReader(new RespClient(port), room, batch);
     }
 
     @Override
     public long held(int port, String room) throws IOException {
-        return BlockingRespConnection.ask(port, "XLEN", room);
+        return RespClient.ask(port, "XLEN", room);
     }
 
     /** Confined to one thread. */
     private static final class RangeReader implements BrokerConsumer {
         private static final int ID_BYTES_MAX = 48;
-        private static final byte[] XRANGE = BlockingRespConnection.ascii("XRANGE");
-        private static final byte[] COUNT = BlockingRespConnection.ascii("COUNT");
-        private static final byte[] FIRST = BlockingRespConnection.ascii("-");
-        private static final byte[] END = BlockingRespConnection.ascii("+");
+        private static final byte[] XRANGE = RespClient.ascii("XRANGE");
+        private static final byte[] COUNT = RespClient.ascii("COUNT");
+        private static final byte[] FIRST = RespClient.ascii("-");
+        private static final byte[] END = RespClient.ascii("+");
 
-        private final BlockingRespConnection link;
+        private final RespClient link;
         private final byte[] room;
         private final int batch;
         private final byte[] batchText;
@@ -51,11 +52,11 @@ public final class RespStreamClient implements BrokerClient {
         private int afterLength;
         private boolean atStart = true;
 
-        RangeReader(BlockingRespConnection link, String room, int batch) {
+        RangeReader(RespClient link, String room, int batch) {
             this.link = link;
-            this.room = BlockingRespConnection.ascii(room);
+            this.room = RespClient.ascii(room);
             this.batch = batch;
-            this.batchText = BlockingRespConnection.ascii(Integer.toString(batch));
+            this.batchText = RespClient.ascii(Integer.toString(batch));
             after[0] = '(';
         }
 

@@ -1,5 +1,7 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.RespClient;
+import io.synap.bench.load.RespRequest;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 
@@ -15,12 +17,12 @@ public final class SynapQueueClient implements BrokerClient {
 
     @Override
     public void create(int port, String queue) throws IOException {
-        BlockingRespConnection.run(port, "QCREATE", queue, "MAXLEN", MAX_LENGTH, "NX");
+        RespClient.run(port, "QCREATE", queue, "MAXLEN", MAX_LENGTH, "NX");
     }
 
     @Override
     public BrokerPublisher publisher(int port, String queue) throws IOException {
-        return new RespPublisher(new BlockingRespConnection(port), (request, count) -> encode(request, queue, count));
+        return new RespPublisher(new RespClient(port), (request, count) -> encode(request, queue, count));
     }
 
     private static int encode(RespRequest request, String queue, int count) {
@@ -38,28 +40,28 @@ public final class SynapQueueClient implements BrokerClient {
 
     @Override
     public BrokerConsumer taker(int port, String queue, int batch) throws IOException {
-        return new Receiver(new BlockingRespConnection(port), queue, batch);
+        return new Receiver(new RespClient(port), queue, batch);
     }
 
     @Override
     public long held(int port, String queue) throws IOException {
-        return BlockingRespConnection.ask(port, "QLEN", queue);
+        return RespClient.ask(port, "QLEN", queue);
     }
 
     /** Confined to one thread. */
     private static final class Receiver implements BrokerConsumer {
         private static final String WAIT_MILLIS = "100";
-        private static final byte[] QACK = BlockingRespConnection.ascii("QACK");
+        private static final byte[] QACK = RespClient.ascii("QACK");
         /** [receipt, payload, delivery count, priority, published, headers]. */
         private static final int MESSAGE_PARTS = 6;
 
-        private final BlockingRespConnection link;
+        private final RespClient link;
         private final byte[] queueName;
         private final RespRequest receive = new RespRequest();
 
-        Receiver(BlockingRespConnection link, String queue, int batch) {
+        Receiver(RespClient link, String queue, int batch) {
             this.link = link;
-            this.queueName = BlockingRespConnection.ascii(queue);
+            this.queueName = RespClient.ascii(queue);
             receive.command("QRECEIVE", queue, CONSUMER, "COUNT", Integer.toString(batch), "WAIT", WAIT_MILLIS);
         }
 

@@ -1,13 +1,11 @@
 package io.synap.bench.guard;
 
+import io.synap.bench.load.LoopbackSockets;
 import io.synap.bench.system.MeasurementException;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
@@ -25,8 +23,7 @@ final class HttpLoadConnection implements AutoCloseable {
     private final StringBuilder line = new StringBuilder();
 
     HttpLoadConnection(int port) throws IOException {
-        channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        channel = LoopbackSockets.channel(port);
         in = new BufferedInputStream(Channels.newInputStream(channel));
     }
 

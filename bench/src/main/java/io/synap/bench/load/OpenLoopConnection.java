@@ -4,9 +4,6 @@ import io.synap.bench.system.MeasurementException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -40,8 +37,7 @@ final class OpenLoopConnection implements AutoCloseable {
     OpenLoopConnection(int port, OpenLoopProtocol traffic, Selector selector, Answers answers) throws IOException {
         this.traffic = traffic;
         reader = traffic.reader(() -> answers.answered(intended.remove(), receivedAt));
-        channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        channel = LoopbackSockets.channel(port);
         channel.configureBlocking(false);
         channel.register(selector, SelectionKey.OP_READ, this);
     }

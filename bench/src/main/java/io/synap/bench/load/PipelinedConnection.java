@@ -3,9 +3,6 @@ package io.synap.bench.load;
 import io.synap.bench.system.MeasurementException;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
@@ -27,8 +24,7 @@ final class PipelinedConnection implements AutoCloseable {
 
     PipelinedConnection(int port, int batchMax) throws IOException {
         out = ByteBuffer.allocateDirect(batchMax * LoadRequestEncoder.REQUEST_BYTES_MAX);
-        channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        channel = LoopbackSockets.channel(port);
     }
 
     void set(long key) {

@@ -1,10 +1,8 @@
 package io.synap.bench.pubsub;
 
+import io.synap.bench.load.LoopbackSockets;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
@@ -17,8 +15,7 @@ public final class LineProtocolConnection {
     private final ByteBuffer in = ByteBuffer.allocate(1 << 16).limit(0);
 
     LineProtocolConnection(int port) throws IOException {
-        channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        channel = LoopbackSockets.channel(port);
     }
 
     void send(byte[] bytes) throws IOException {

@@ -1,5 +1,6 @@
 package io.synap.bench.pubsub;
 
+import io.synap.bench.load.RespRequest;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -21,11 +22,10 @@ public final class RespDialect implements PubSubDialect {
         List<String> names = subject.subscriptions();
         for (int from = 0; from < names.size(); from += NAMES_AT_ONCE) {
             List<String> some = names.subList(from, Math.min(from + NAMES_AT_ONCE, names.size()));
-            StringBuilder command =
-                    new StringBuilder("*").append(some.size() + 1).append("\r\n");
-            bulk(command, subject.patterns() ? "PSUBSCRIBE" : "SUBSCRIBE");
-            some.forEach(name -> bulk(command, name));
-            link.send(bytes(command));
+            RespRequest command =
+                    new RespRequest().begin(some.size() + 1).word(subject.patterns() ? "PSUBSCRIBE" : "SUBSCRIBE");
+            some.forEach(command::word);
+            link.send(command.toArray());
             for (int line = 0; line < some.size() * CONFIRMATION_LINES; line++) {
                 String heard = link.line();
                 if (heard.startsWith("-")) {
@@ -81,15 +81,7 @@ public final class RespDialect implements PubSubDialect {
     }
 
     private static byte[] array(String... words) {
-        StringBuilder text = new StringBuilder("*").append(words.length).append("\r\n");
-        for (String word : words) {
-            bulk(text, word);
-        }
-        return bytes(text);
-    }
-
-    private static void bulk(StringBuilder out, String word) {
-        out.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+        return new RespRequest().command(words).toArray();
     }
 
     private static String latin(byte[] bytes) {

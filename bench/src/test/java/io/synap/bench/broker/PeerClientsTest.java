@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.RespClient;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.ComparedServerSelection;
@@ -57,8 +58,8 @@ class PeerClientsTest {
     @Test
     void keysHaveThePartitionsThatHazelcastGivesThem() {
         assertThat(LongStream.of(0, 1, 42, 999_999)
-                        .mapToObj(key -> HazelcastMapClient.partition(
-                                BlockingRespConnection.ascii(LoadRequestEncoder.keyName(key)), 271)))
+                        .mapToObj(key ->
+                                HazelcastMapClient.partition(RespClient.ascii(LoadRequestEncoder.keyName(key)), 271)))
                 .containsExactly(100, 89, 56, 47);
     }
 

@@ -1,10 +1,10 @@
-package io.synap.bench.broker;
+package io.synap.bench.load;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** Encoded RESP commands. Confined to one thread. */
-final class RespRequest {
+public final class RespRequest {
     private static final byte[] END = {'\r', '\n'};
     private static final int DIGITS_MAX = 10;
 
@@ -12,26 +12,26 @@ final class RespRequest {
     private int length;
 
     /** Starts a command with this number of words; {@link #word} must be called once for each. */
-    RespRequest begin(int words) {
+    public RespRequest begin(int words) {
         return head('*', words);
     }
 
-    RespRequest word(byte[] source, int from, int count) {
+    public RespRequest word(byte[] source, int from, int count) {
         head('$', count);
         put(source, from, count);
         put(END, 0, END.length);
         return this;
     }
 
-    RespRequest word(byte[] word) {
+    public RespRequest word(byte[] word) {
         return word(word, 0, word.length);
     }
 
-    RespRequest word(String word) {
-        return word(word.getBytes(StandardCharsets.US_ASCII));
+    public RespRequest word(String word) {
+        return word(word.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    RespRequest command(String... words) {
+    public RespRequest command(String... words) {
         begin(words.length);
         for (String word : words) {
             word(word);
@@ -39,15 +39,19 @@ final class RespRequest {
         return this;
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
         return bytes;
     }
 
-    int length() {
+    public byte[] toArray() {
+        return Arrays.copyOf(bytes, length);
+    }
+
+    public int length() {
         return length;
     }
 
-    void clear() {
+    public void clear() {
         length = 0;
     }
 
