@@ -5,7 +5,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.state.StateMachine;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.log.OperationLog;
 import java.io.IOException;
 
@@ -22,7 +22,7 @@ final class HistoryFork {
      */
     static void skipSequences(StateMachine machine, OperationLog log) throws IOException {
         long position = 0;
-        try (NativeBuffer buffer = new NativeBuffer(EncodedOperation.PREFIX_BYTES_MAX)) {
+        try (FileIoBuffer buffer = new FileIoBuffer(EncodedOperation.PREFIX_BYTES_MAX)) {
             long skip = buffer.address();
             int length = OperationCodec.encode(new SystemOperation.Skip(), skip);
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {

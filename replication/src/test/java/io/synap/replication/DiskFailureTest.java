@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.FsyncPolicy;
@@ -282,7 +282,7 @@ final class DiskFailureTest {
     @Test
     void appendingWithoutCheckingForCapacityBlocks() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1);
-                NativeBuffer operation = new NativeBuffer(1024)) {
+                FileIoBuffer operation = new FileIoBuffer(1024)) {
             int length = OperationCodec.encode(TestOperations.set("a", new byte[800]), operation.address());
             for (int i = 1; i <= 500; i++) {
                 node.log().append(i % 2, (i + 1) / 2, 1, operation.address(), length);
@@ -297,7 +297,7 @@ final class DiskFailureTest {
     @Test
     void aFailedLogNeverOverwritesWhatIsNotOnDisk() throws IOException {
         TestNode node = new TestNode(files, FsyncPolicy.OS, 1);
-        NativeBuffer operation = new NativeBuffer(1024);
+        FileIoBuffer operation = new FileIoBuffer(1024);
         files.failSyncs(path -> true);
         node.awaitSynced(node.set(0, "a", new byte[5]));
         assertThat(node.log().failed()).isTrue();

@@ -11,7 +11,7 @@ import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.state.ImageOverrunException;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.StateMachine;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -171,7 +171,7 @@ public final class FakeStateMachine implements StateMachine {
             Map.Entry<String, Value> entry = entries.next();
             KvOperation.Set set =
                     TestOperations.set(entry.getKey(), entry.getValue().bytes().toArray());
-            try (NativeBuffer buffer = new NativeBuffer(8 + OperationCodec.encodedLengthMax(set))) {
+            try (FileIoBuffer buffer = new FileIoBuffer(8 + OperationCodec.encodedLengthMax(set))) {
                 RawMemory.putLong(buffer.address(), entry.getValue().version());
                 int length = OperationCodec.encode(set, buffer.address() + 8);
                 sink.items(buffer.address(), 8L + length);

@@ -2,7 +2,7 @@ package io.synap.replication;
 
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.log.OperationLog;
 import java.io.Closeable;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 /** Writes to a node like an edge. Confined to one thread; several appenders may share a node. */
 final class TestLogAppender implements Closeable {
     private final TestNode node;
-    private final NativeBuffer buffer = new NativeBuffer(1 << 20);
+    private final FileIoBuffer buffer = new FileIoBuffer(1 << 20);
 
     TestLogAppender(TestNode node) {
         this.node = node;

@@ -2,8 +2,8 @@ package io.synap.replication;
 
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.OperationCodec;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.OperationLog;
@@ -22,7 +22,7 @@ public final class TestNode implements AutoCloseable {
     private final FakeStateMachine state = new FakeStateMachine();
     private final NodePersistence persistence;
     private final RecordBuilder builder = new RecordBuilder();
-    private final NativeBuffer buffer;
+    private final FileIoBuffer buffer;
     private long time = 1_000_000;
 
     public TestNode(FileStore files, FsyncPolicy policy, long seed) throws IOException {
@@ -37,7 +37,7 @@ public final class TestNode implements AutoCloseable {
             throws IOException {
         persistence = NodePersistence.open(directory, options, files, state, clock, new Random(seed));
         // Allocated last, because a node whose constructor fails is never closed.
-        buffer = new NativeBuffer(64 << 10);
+        buffer = new FileIoBuffer(64 << 10);
     }
 
     /** Small limits, so that a short test reaches all of them. */

@@ -26,7 +26,7 @@ public final class ChecksummedTextFile {
             files.delete(aside);
         }
         try (StoredFile file = files.create(aside);
-                NativeBuffer buffer = new NativeBuffer(content.length)) {
+                FileIoBuffer buffer = new FileIoBuffer(content.length)) {
             RawMemory.copy(content, 0, buffer.address(), content.length);
             file.write(0, buffer.address(), content.length);
             file.sync();
@@ -47,7 +47,7 @@ public final class ChecksummedTextFile {
             if (size > BYTES_MAX) {
                 throw new CorruptDataException(path, 0, "the file is too large for this type of file");
             }
-            try (NativeBuffer buffer = new NativeBuffer(Math.max(1, size))) {
+            try (FileIoBuffer buffer = new FileIoBuffer(Math.max(1, size))) {
                 file.read(0, buffer.address(), size);
                 content = RawMemory.toArray(buffer.address(), (int) size);
             }

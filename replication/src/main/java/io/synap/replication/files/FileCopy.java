@@ -25,7 +25,7 @@ public final class FileCopy {
     }
 
     private static long copy(Path from, StoredFile source, StoredFile target, long bytesMax) throws IOException {
-        try (NativeBuffer buffer = new NativeBuffer(PIECE_BYTES)) {
+        try (FileIoBuffer buffer = new FileIoBuffer(PIECE_BYTES)) {
             long bytes = Math.min(source.size(), bytesMax);
             for (long done = 0; done < bytes; ) {
                 long read = source.read(done, buffer.address(), Math.min(PIECE_BYTES, bytes - done));

@@ -4,8 +4,8 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.log.LogFiles;
 import io.synap.replication.log.LogOptions;
@@ -47,7 +47,7 @@ public final class FullSyncReceiver implements Closeable {
     private final Path folder;
     private final SnapshotInfo snapshot;
     private final StoredFile file;
-    private final NativeBuffer buffer = new NativeBuffer(256 << 10);
+    private final FileIoBuffer buffer = new FileIoBuffer(256 << 10);
     private long received;
     private boolean complete;
 

@@ -2,7 +2,7 @@ package io.synap.replication.log;
 
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -16,7 +16,7 @@ public final class RecordReassembler implements Closeable {
 
     private static final int KEPT_BYTES_MAX = 16 << 20;
 
-    private NativeBuffer buffer = new NativeBuffer(SMALL_BYTES);
+    private FileIoBuffer buffer = new FileIoBuffer(SMALL_BYTES);
     private long read;
     private long filled;
 
@@ -35,7 +35,7 @@ public final class RecordReassembler implements Closeable {
         }
         if (filled == 0 && buffer.bytes() > KEPT_BYTES_MAX) {
             buffer.close();
-            buffer = new NativeBuffer(SMALL_BYTES);
+            buffer = new FileIoBuffer(SMALL_BYTES);
         }
         buffer.grow(Math.max(filled + length, expected()), filled);
         RawMemory.copy(bytes, offset, buffer.address() + filled, length);

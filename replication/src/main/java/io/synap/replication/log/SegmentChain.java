@@ -1,8 +1,8 @@
 package io.synap.replication.log;
 
 import io.synap.replication.files.FileErrors;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.segment.LiveSegment;
@@ -48,7 +48,7 @@ final class SegmentChain implements Closeable {
     private final DiskStallTimer syncWait;
 
     // Owned by the writer.
-    private final NativeBuffer control = new NativeBuffer(RecordFormat.VECTOR_BYTES);
+    private final FileIoBuffer control = new FileIoBuffer(RecordFormat.VECTOR_BYTES);
     private final NextSegment next;
     private PreparedSegment current;
     private long offset;

@@ -1,8 +1,8 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.segment.SegmentHeader;
 import io.synap.replication.segment.SegmentNames;
@@ -30,7 +30,7 @@ final class SegmentReader implements Closeable {
     private long size;
     private final SegmentHeader header;
     /** Grows to the size of the file, up to {@link #WINDOW_BYTES}. */
-    private final NativeBuffer window = new NativeBuffer(SegmentHeader.BYTES);
+    private final FileIoBuffer window = new FileIoBuffer(SegmentHeader.BYTES);
 
     private long windowStart;
     private long windowBytes;

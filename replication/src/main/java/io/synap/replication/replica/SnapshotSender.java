@@ -1,7 +1,7 @@
 package io.synap.replication.replica;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.log.LogPosition;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -30,7 +30,7 @@ final class SnapshotSender implements Closeable {
     private final String replica;
     private final Runnable wake;
     private final Consumer<SnapshotInfo> chosen;
-    private final NativeBuffer buffer = new NativeBuffer(CHUNK_BYTES);
+    private final FileIoBuffer buffer = new FileIoBuffer(CHUNK_BYTES);
 
     private @Nullable CompletableFuture<SnapshotInfo> fresh;
     private @Nullable StoredFile file;

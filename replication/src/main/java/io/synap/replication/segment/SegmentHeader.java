@@ -3,7 +3,7 @@ package io.synap.replication.segment;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.history.HistoryId;
 import java.io.IOException;
@@ -35,7 +35,7 @@ public record SegmentHeader(long number, HistoryId history, int salt) {
     private static final int CHECKED_BYTES = 40;
 
     void write(StoredFile file) throws IOException {
-        try (NativeBuffer buffer = new NativeBuffer(BYTES)) {
+        try (FileIoBuffer buffer = new FileIoBuffer(BYTES)) {
             long at = buffer.address();
             RawMemory.putLong(at, MAGIC);
             RawMemory.putInt(at + 8, VERSION);
@@ -50,7 +50,7 @@ public record SegmentHeader(long number, HistoryId history, int salt) {
     }
 
     public static SegmentHeader read(Path path, StoredFile file, long number) throws IOException {
-        try (NativeBuffer buffer = new NativeBuffer(BYTES)) {
+        try (FileIoBuffer buffer = new FileIoBuffer(BYTES)) {
             long at = buffer.address();
             if (file.read(0, at, BYTES) < BYTES) {
                 throw new CorruptDataException(path, 0, "the segment is shorter than its header");

@@ -2,7 +2,7 @@ package io.synap.replication.snapshot;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.StateMachine;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class SnapshotLoader {
     }
 
     private static void loadShards(SnapshotReader reader, StateMachine machine, AtomicInteger next) throws IOException {
-        try (NativeBuffer buffer = SnapshotReader.newBuffer()) {
+        try (FileIoBuffer buffer = SnapshotReader.newBuffer()) {
             for (int i = next.getAndIncrement(); i < HashSlots.SHARDS; i = next.getAndIncrement()) {
                 int shard = i;
                 reader.readShard(shard, buffer, (address, length) -> machine.restoreItems(shard, address, length));

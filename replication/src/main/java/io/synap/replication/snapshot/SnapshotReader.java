@@ -4,8 +4,8 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
@@ -36,7 +36,7 @@ public final class SnapshotReader implements Closeable {
     public SnapshotReader(FileStore files, Path path) throws IOException {
         this.path = path;
         this.file = files.openForReading(path);
-        try (NativeBuffer buffer = new NativeBuffer(SnapshotFormat.FOOTER_BYTES)) {
+        try (FileIoBuffer buffer = new FileIoBuffer(SnapshotFormat.FOOTER_BYTES)) {
             long size = file.size();
             readHeader(buffer, size);
             this.salt = RawMemory.getInt(buffer.address() + 12);
@@ -54,7 +54,7 @@ public final class SnapshotReader implements Closeable {
         }
     }
 
-    private void readHeader(NativeBuffer buffer, long size) throws IOException {
+    private void readHeader(FileIoBuffer buffer, long size) throws IOException {
         long at = buffer.address();
         if (size < SnapshotFormat.HEADER_BYTES + SnapshotFormat.FOOTER_BYTES) {
             throw new CorruptDataException(path, size, "the snapshot is truncated");
@@ -71,7 +71,7 @@ public final class SnapshotReader implements Closeable {
         }
     }
 
-    private List<Entry> readFooter(NativeBuffer buffer, long size) throws IOException {
+    private List<Entry> readFooter(FileIoBuffer buffer, long size) throws IOException {
         long offset = size - SnapshotFormat.FOOTER_BYTES;
         long at = buffer.address();
         read(offset, at, SnapshotFormat.FOOTER_BYTES);
@@ -109,7 +109,7 @@ public final class SnapshotReader implements Closeable {
      *
      * @throws CorruptDataException if a block is invalid; the blocks before it were already passed on
      */
-    public void readShard(int shard, NativeBuffer buffer, ItemSink sink) throws IOException {
+    public void readShard(int shard, FileIoBuffer buffer, ItemSink sink) throws IOException {
         Entry entry = entries.get(shard);
         long end = entry.offset() + entry.bytes();
         long blocks = 0;
@@ -137,15 +137,15 @@ public final class SnapshotReader implements Closeable {
 
     /** Verifies every block. */
     public void verify() throws IOException {
-        try (NativeBuffer buffer = newBuffer()) {
+        try (FileIoBuffer buffer = newBuffer()) {
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 readShard(shard, buffer, (address, length) -> {});
             }
         }
     }
 
-    static NativeBuffer newBuffer() {
-        return new NativeBuffer(BUFFER_BYTES);
+    static FileIoBuffer newBuffer() {
+        return new FileIoBuffer(BUFFER_BYTES);
     }
 
     private void read(long offset, long address, long length) throws IOException {

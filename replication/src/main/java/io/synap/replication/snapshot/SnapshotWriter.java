@@ -4,7 +4,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.state.ShardImage;
 import io.synap.replication.files.Checksum;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.StoredFile;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
@@ -20,7 +20,7 @@ final class SnapshotWriter implements AutoCloseable {
     private final StoredFile file;
     private final int salt;
     private final SnapshotThrottle throttle;
-    private final NativeBuffer buffer = new NativeBuffer(BUFFER_BYTES);
+    private final FileIoBuffer buffer = new FileIoBuffer(BUFFER_BYTES);
     private final List<Entry> entries = new ArrayList<>();
 
     private long offset = SnapshotFormat.HEADER_BYTES;

@@ -9,7 +9,7 @@ import io.synap.replication.FakeStateMachine;
 import io.synap.replication.SeededTestRunner;
 import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
@@ -40,7 +40,7 @@ final class ReplicatedLogTest {
         private final FakeStateMachine state = new FakeStateMachine();
         private final OperationLog own;
         private final ReplicatedLog log;
-        private final NativeBuffer buffer = new NativeBuffer(LARGE_BYTES + 1_000);
+        private final FileIoBuffer buffer = new FileIoBuffer(LARGE_BYTES + 1_000);
         private long time;
 
         Member(long seed) throws IOException {

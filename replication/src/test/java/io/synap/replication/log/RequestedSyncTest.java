@@ -5,7 +5,7 @@ import static io.synap.replication.AwaitConditions.awaitTrue;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.SequenceVector;
@@ -23,7 +23,7 @@ final class RequestedSyncTest {
     @EnumSource(FsyncPolicy.class)
     void itWaitsForAnAppendThatIsStillBeingCopied(FsyncPolicy policy) throws IOException {
         LogOptions options = new LogOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 8 << 10, 3_600_000);
-        try (NativeBuffer operation = new NativeBuffer(1 << 10);
+        try (FileIoBuffer operation = new FileIoBuffer(1 << 10);
                 OperationLog log = LogFiles.open(
                         new SimulatedFileStore(),
                         TestNode.DIRECTORY,

@@ -12,8 +12,8 @@ import io.synap.replication.TestOperations;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.ReplicatedLog;
@@ -61,7 +61,7 @@ final class ClusterRecoveryTest {
         List<byte[]> entries = new CopyOnWriteArrayList<>();
         try (TestNode node = open(original);
                 ReplicatedLog log = new ReplicatedLog(node.log(), RaftLogTail.LOG_OPTIONS, SequenceVector.ZERO, 0);
-                NativeBuffer buffer = new NativeBuffer(2 * LARGE_BYTES)) {
+                FileIoBuffer buffer = new FileIoBuffer(2 * LARGE_BYTES)) {
             log.becomeLeader(1, entries::add);
             int[] sizes = {1, LARGE_BYTES, 1, LARGE_BYTES};
             int[] entriesAfter = {1, 3, 4, 5};

@@ -6,8 +6,8 @@ import io.synap.protocol.operation.OperationCodec;
 import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.NativeBuffer;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogOptions;
@@ -103,7 +103,7 @@ final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseabl
     /** Proposes the next operation; returns the position that a client would wait for. */
     long write() {
         awaitTrue(() -> log.hasCapacity(100));
-        try (NativeBuffer buffer = new NativeBuffer(100)) {
+        try (FileIoBuffer buffer = new FileIoBuffer(100)) {
             int length = OperationCodec.encode(TestOperations.set("key", new byte[1]), buffer.address());
             long position = log.append(SHARD, operations() + 1, 1, buffer.address(), length);
             log.endBatch();

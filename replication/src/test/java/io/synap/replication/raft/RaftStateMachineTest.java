@@ -9,7 +9,7 @@ import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
 import io.synap.replication.backup.Backup;
 import io.synap.replication.backup.Restore;
-import io.synap.replication.files.NativeBuffer;
+import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.SequenceVector;
 import io.synap.replication.log.FsyncPolicy;
@@ -78,7 +78,7 @@ final class RaftStateMachineTest {
 
     private void write(int shard, int bytes) {
         awaitTrue(() -> leading.hasCapacity(bytes));
-        try (NativeBuffer buffer = new NativeBuffer(bytes + 1_000L)) {
+        try (FileIoBuffer buffer = new FileIoBuffer(bytes + 1_000L)) {
             int length = OperationCodec.encode(TestOperations.set("key", new byte[bytes]), buffer.address());
             var _ = leading.append(shard, ++sequence, 1, buffer.address(), length);
             leading.endBatch();

@@ -3,13 +3,13 @@ package io.synap.replication.files;
 import io.synap.protocol.memory.NativeHeap;
 import io.synap.protocol.memory.RawMemory;
 
-/** A growable range of native memory, initially zero. Confined to one thread at a time. */
-public final class NativeBuffer implements AutoCloseable {
+/** A growable range of native memory for file I/O, initially zero, with its checksum. It must be closed. Confined to one thread at a time. */
+public final class FileIoBuffer implements AutoCloseable {
     private long address;
     private long bytes;
     private Checksum checksum;
 
-    public NativeBuffer(long bytes) {
+    public FileIoBuffer(long bytes) {
         this.address = NativeHeap.allocate(bytes);
         this.bytes = bytes;
         this.checksum = new Checksum(address, bytes);
