@@ -20,14 +20,13 @@ import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.EventLoopLagMetrics;
 import io.synap.server.core.metrics.LogAnalysisMetrics;
-import io.synap.server.core.metrics.RespMetrics;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.SessionMetrics;
 import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.tracing.Tracing;
-import io.synap.server.data.completion.OperationRequester;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.feed.ChangeFeedMetrics;
@@ -39,6 +38,8 @@ import io.synap.server.lifecycle.family.RespCommandFamilies;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.resp.RespServer;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
+import io.synap.server.transport.resp.stats.RespMetrics;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
@@ -244,8 +245,8 @@ public final class SynapServer {
                 ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
         replication = copies;
         telemetry.add(new ReplicationMetrics(copies));
-        RespCommandFamilies families =
-                new RespWiring(live, operations, commandMetrics, opened, copies).families(config, storage.node(), pubSub);
+        RespCommandFamilies families = new RespWiring(live, operations, commandMetrics, opened, copies)
+                .families(config, storage.node(), pubSub);
         // Other transports use its handlers, also if its port is off.
         RespServer edge = new RespServer(
                 vertx,
@@ -255,7 +256,7 @@ public final class SynapServer {
                 storage.node(),
                 control,
                 families,
-                () -> new RespMetricsWiring(respMetrics, commandMetrics, tracing.tracing()));
+                () -> new RespCommandMetrics(respMetrics, commandMetrics, tracing.tracing()));
         live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
         ClusterSettings settings = new ClusterSettings(storage.node(), live);
         resp = edge;

@@ -2,8 +2,6 @@ package io.synap.server.core.commandstats;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.metrics.KvOperationLabel;
-import io.synap.server.core.metrics.ResourceMetricFamily;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,8 +1,8 @@
 package io.synap.server.core.dispatch;
 
 import io.micrometer.core.instrument.Counter;
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.server.core.command.CommandFamily;
 import io.synap.server.core.commandstats.CommandMetricLabels;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.KvCounters;

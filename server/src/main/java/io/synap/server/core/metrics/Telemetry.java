@@ -2,7 +2,6 @@ package io.synap.server.core.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.synap.server.config.MetricsConfig;
-import io.synap.server.core.security.OperationRequester;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -21,6 +21,8 @@ import io.synap.server.core.commandstats.ResourceStatusLabel;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.transport.http.HttpMetrics;
+import io.synap.server.transport.resp.stats.RespCounter;
+import io.synap.server.transport.resp.stats.RespMetrics;
 import io.synap.server.transport.websocket.WebSocketMetrics;
 import java.nio.file.Path;
 import java.util.List;

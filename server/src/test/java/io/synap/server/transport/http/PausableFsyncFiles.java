@@ -8,18 +8,18 @@ import java.lang.reflect.Proxy;
 import java.util.concurrent.CountDownLatch;
 
 /** Files whose fsyncs block while a test pauses them. Thread-safe. */
-final class PausableFsyncFiles {
+public final class PausableFsyncFiles {
     private volatile CountDownLatch held = new CountDownLatch(0);
 
-    void hold() {
+    public void hold() {
         held = new CountDownLatch(1);
     }
 
-    void release() {
+    public void release() {
         held.countDown();
     }
 
-    FileStore files() {
+    public FileStore files() {
         return held(FileStore.class, new DiskFileStore());
     }
 

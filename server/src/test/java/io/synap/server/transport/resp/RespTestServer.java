@@ -16,13 +16,14 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.TestAccounts;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.core.tracing.Tracing;
 import io.synap.server.data.pubsub.PubSubLimits;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.queue.QueueLimits;
@@ -33,6 +34,8 @@ import io.synap.server.transport.resp.command.RespAdminOperations;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
+import io.synap.server.transport.resp.stats.RespCounter;
+import io.synap.server.transport.resp.stats.RespMetrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Clock;
@@ -43,7 +46,6 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -64,7 +66,7 @@ public final class RespTestServer implements AutoCloseable {
     private final RespCommandFamilies families;
     private final RespServer server;
     private final int port;
-    private final AtomicInteger bufferLimits = new AtomicInteger();
+    private final RespMetrics metrics = new RespMetrics();
 
     private RespTestServer(
             long memoryMax,
@@ -97,14 +99,7 @@ public final class RespTestServer implements AutoCloseable {
         LiveSettings live = new LiveSettings(SynapConfig.defaults());
         families = families(node, pubSub, live);
         server = new RespServer(
-                vertx,
-                settings,
-                ListenerTls.NONE,
-                PeerTls.NONE,
-                node,
-                control,
-                families,
-                () -> new FakeMetrics(bufferLimits));
+                vertx, settings, ListenerTls.NONE, PeerTls.NONE, node, control, families, () -> loopMetrics(metrics));
         live.onChange(changed -> server.change(new RespDynamicSettings(
                 changed.resp().connectionsMax(),
                 TimeUnit.SECONDS.toMillis(changed.resp().idleTimeoutSeconds()),
@@ -122,7 +117,7 @@ public final class RespTestServer implements AutoCloseable {
                 control,
                 families(node, pubSub, new LiveSettings(SynapConfig.defaults())));
         return (access, loop, bytesMax) ->
-                new InProcessRespExecutor(shared, new FakeMetrics(new AtomicInteger()), access, loop, bytesMax);
+                new InProcessRespExecutor(shared, loopMetrics(new RespMetrics()), access, loop, bytesMax);
     }
 
     private static RespCommandFamilies families(DataNode node, PubSubService pubSub, LiveSettings live) {
@@ -280,7 +275,7 @@ public final class RespTestServer implements AutoCloseable {
 
     /** The number of connections that were closed because their buffers exceeded a limit. */
     public int bufferLimitsExceeded() {
-        return bufferLimits.get();
+        return Math.toIntExact(metrics.sum(RespCounter.BUFFER_LIMITS_EXCEEDED));
     }
 
     public SharedScriptState scripts() {
@@ -360,22 +355,7 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** Counts what the tests check. */
-    private record FakeMetrics(AtomicInteger bufferLimits) implements RespCommandMetrics {
-        @Override
-        public void done(int commandIndex) {}
-
-        @Override
-        public void missed(int commandIndex) {}
-
-        @Override
-        public void failed(int commandIndex) {}
-
-        @Override
-        public void batch(int commands, long nanos, @Nullable RequestSpan span) {}
-
-        @Override
-        public void bufferLimitExceeded() {
-            bufferLimits.incrementAndGet();
-        }
+    private static RespCommandMetrics loopMetrics(RespMetrics transport) {
+        return new RespCommandMetrics(transport, new CommandMetrics(0, ""), Tracing.OFF);
     }
 }

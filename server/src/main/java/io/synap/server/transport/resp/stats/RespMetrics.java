@@ -1,4 +1,9 @@
-package io.synap.server.core.metrics;
+package io.synap.server.transport.resp.stats;
+
+import io.synap.server.core.metrics.EventLoopCounters;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.PerEventLoopMetrics;
+import io.synap.server.core.metrics.TrafficSource;
 
 /** The metrics of the Redis protocol, summed over the event loops. Thread-safe. */
 public final class RespMetrics implements TrafficSource {
@@ -20,7 +25,7 @@ public final class RespMetrics implements TrafficSource {
         return sum(RespCounter.UNAVAILABLE);
     }
 
-    private long sum(RespCounter counter) {
+    public long sum(RespCounter counter) {
         return counters.sum(ofLoop -> ofLoop.get(counter));
     }
 

@@ -1,4 +1,6 @@
-package io.synap.server.core.metrics;
+package io.synap.server.transport.resp.stats;
+
+import io.synap.server.core.metrics.TrafficSource;
 
 /** What is counted of the Redis protocol. */
 public enum RespCounter {
