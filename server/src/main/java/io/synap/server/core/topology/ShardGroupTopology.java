@@ -161,7 +161,7 @@ public final class ShardGroupTopology {
         return ~remoteShards.get();
     }
 
-    boolean isAnyLeaving() {
+    public boolean isAnyLeaving() {
         for (long rest = remoteShards.get(); rest != 0; rest &= rest - 1) {
             if (engine.shard(Long.numberOfTrailingZeros(rest)).placement().state() == State.LEAVING) {
                 return true;
