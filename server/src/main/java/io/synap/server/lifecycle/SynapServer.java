@@ -19,7 +19,7 @@ import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.EventLoopLagMetrics;
-import io.synap.server.core.metrics.LogAnalysisMetrics;
+import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.SessionMetrics;
@@ -79,7 +79,7 @@ public final class SynapServer {
     private final RespMetrics respMetrics = new RespMetrics();
     private final PubSubService pubSub;
     private final RoomWiring rooms;
-    private final LogAnalysisWiring logs;
+    private final ExtensionWiring logs;
     private final PerformanceWiring performance = new PerformanceWiring();
     private final CountDownLatch end = new CountDownLatch(1);
     private final ShutdownTask shutdown = new ShutdownTask(this::stopAll);
@@ -128,7 +128,7 @@ public final class SynapServer {
         this.commandMetrics = new CommandMetrics(config.metrics().namesMax(), OperationRequester.requestRoom(""));
         this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
         this.rooms = RoomWiring.of(config, storage, telemetry, commandMetrics);
-        this.logs = new LogAnalysisWiring(
+        this.logs = new ExtensionWiring(
                 config,
                 storage.node(),
                 config.persistence().enabled()
@@ -306,7 +306,7 @@ public final class SynapServer {
         rooms.watch(storage, telemetry, commandMetrics, config.metrics().namesMax());
         telemetry.add(new ChangeFeedMetrics(changes));
         telemetry.add(new SessionMetrics(storage.engine()));
-        telemetry.add(new LogAnalysisMetrics(logs.service().counters()));
+        telemetry.add(new ExtensionMetricSource(logs.metrics()));
         telemetry.add(tls);
         telemetry.add(tracing);
     }
@@ -397,7 +397,7 @@ public final class SynapServer {
         return Objects.requireNonNull(accounts);
     }
 
-    LogAnalysisWiring logs() {
+    ExtensionWiring logs() {
         return logs;
     }
 

@@ -49,7 +49,11 @@ final class ArchitectureTest {
                 "replication",
                 "client",
                 "cli",
-                "analysis",
+                "extension",
+                "logs",
+                "jobs",
+                "monitoring",
+                "alerting",
                 "server",
                 "middleware",
                 "examples",
@@ -88,9 +92,41 @@ final class ArchitectureTest {
     }
 
     @Test
-    void analysisSeesOnlyTheClient() {
-        // The errors of the client have the codes of the one table.
-        moduleSeesOnly("analysis", "client", "protocol.error");
+    void extensionsSeeOnlyTheirApiTheClientAndEarlierExtensions() {
+        moduleSeesOnly("extension", "client", "protocol");
+        moduleSeesOnly("analysis");
+        moduleSeesOnly("logs", "extension", "client", "protocol", "analysis");
+        moduleSeesOnly("jobs", "extension", "client", "protocol", "logs");
+        moduleSeesOnly("monitoring", "extension", "client", "protocol", "logs", "jobs");
+        moduleSeesOnly("alerting", "extension", "client", "protocol", "logs", "monitoring");
+    }
+
+    @Test
+    void onlyTheLifecycleAndTheProgramImportAnExtension() {
+        noClasses()
+                .that()
+                .resideInAPackage(packageOf("server"))
+                .and()
+                .resideOutsideOfPackages(packageOf("server.lifecycle"), packageOf("server.cli"))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        packageOf("logs"),
+                        packageOf("analysis"),
+                        packageOf("jobs"),
+                        packageOf("monitoring"),
+                        packageOf("alerting"))
+                .check(CLASSES);
+    }
+
+    @Test
+    void aLayerOfLogAnalysisSeesOnlyEarlierLayers() {
+        List<String> allowed = new ArrayList<>(List.of("extension", "client", "protocol", "analysis"));
+        for (String layer :
+                List.of("parse", "store", "mining", "ingest", "query", "analysis", "assistant", "export", "admin")) {
+            moduleSeesOnly("logs." + layer, allowed.toArray(String[]::new));
+            allowed.add("logs." + layer);
+        }
     }
 
     @Test

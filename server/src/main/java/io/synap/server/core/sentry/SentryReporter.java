@@ -6,9 +6,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.notification.AlertStateTracker;
-import io.synap.analysis.notification.AlertTransitionBatch;
-import io.synap.analysis.store.SnakeCaseJson;
+import io.synap.extension.metrics.FiringAlert;
+import io.synap.extension.text.SnakeCaseJson;
 import java.io.ByteArrayOutputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -124,10 +123,8 @@ public final class SentryReporter implements AutoCloseable {
     }
 
     /** Sends the alerts that fire, unless a silence or the cooldown suppresses them. */
-    public void alert(AlertTransitionBatch report) {
-        report.changes().stream()
-                .filter(change -> change.status().equals(AlertStateTracker.FIRING) && change.suppressed() == null)
-                .forEach(change -> offer(() -> SentryEventPayloads.alert(report.origin(), change)));
+    public void alert(List<FiringAlert> alerts) {
+        alerts.forEach(alert -> offer(() -> SentryEventPayloads.alert(alert)));
     }
 
     private void offer(Supplier<ObjectNode> event) {

@@ -2,6 +2,7 @@ package io.synap.server.transport.http;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.internal.PlatformDependent;
+import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.RequestHeapBudget;
@@ -54,7 +55,8 @@ final class HttpResponseWriter {
     private long dateSeconds;
 
     /** @param gzipBytesMin the size from which replies are compressed; 0 for never */
-    HttpResponseWriter(Context context, int gzipBytesMin, HttpMetrics metrics, @Nullable AccessRecordWriter records) {
+    HttpResponseWriter(
+            Context context, int gzipBytesMin, HttpMetrics metrics, @Nullable AccessRecordSink records) {
         this.recorder = records == null ? null : new HttpAccessRecorder(records);
         this.context = context;
         this.gzipBytesMin = gzipBytesMin;

@@ -1,7 +1,5 @@
 package io.synap.server.transport.mcp;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -11,8 +9,8 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.tokenbudget.DetailTier;
-import io.synap.analysis.tokenbudget.LlmTokenEstimator;
+import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.LlmTokenEstimator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.value.JsonObjectReader;
@@ -23,6 +21,7 @@ import io.synap.server.transport.http.ResultTransformingCall;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.stream.Collectors;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** One call of a tool, or one read of its resource. Confined to its event loop, except for {@link #rewrite}. */
 final class McpToolCall extends ResultTransformingCall {

@@ -1,0 +1,163 @@
+package io.synap.logs.store;
+
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.metrics.MetricCollector;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+
+/** What log analysis has done in this process, for the metrics. No label names a project or a source. Thread-safe. */
+public final class LogAnalysisCounters implements ExtensionMetrics {
+    /** Accepted lines, by protocol. */
+    public final Map<String, LongAdder> received = new ConcurrentHashMap<>();
+
+    public final Map<IngestProblem, LongAdder> problems = new EnumMap<>(IngestProblem.class);
+
+    /** How often a sender was refused or had to wait, because the backlog was full. */
+    public final LongAdder throttled = new LongAdder();
+
+    /** Lines that the worker has parsed and mined. */
+    public final LongAdder processed = new LongAdder();
+
+    public final LongAdder evictedPatterns = new LongAdder();
+    /** Requests for analyses, by how they have ended. */
+    public final Map<String, LongAdder> analyses = new ConcurrentHashMap<>();
+    /** Those that wait or run. */
+    public final AtomicLong pendingAnalyses = new AtomicLong();
+
+    public final LongAdder checkpoints = new LongAdder();
+
+    /** How often the worker had to load a project again after an error. */
+    public final LongAdder workerErrors = new LongAdder();
+
+    /** The heap of the projects that the worker has loaded. */
+    public final AtomicLong memoryBytes = new AtomicLong();
+
+    /** The heap of the jobs that the server executes, and that of requests. */
+    public final AtomicLong jobHeapBytes = new AtomicLong();
+
+    public final AtomicLong requestHeapBytes = new AtomicLong();
+
+    /** Of the server's budget for stored data; 0 in a separate worker. */
+    public volatile LongSupplier storedBytes = () -> 0;
+
+    public volatile LongSupplier storedBytesMax = () -> 0;
+    public volatile LongSupplier evictions = () -> 0;
+
+    public final AtomicLong loadedProjects = new AtomicLong();
+
+    /** The compressed input of all projects that is not committed; it is measured every few seconds. */
+    public final AtomicLong backlogBytes = new AtomicLong();
+
+    /** The age of the oldest input that is not committed. */
+    public final AtomicLong backlogAgeMillis = new AtomicLong();
+
+    /** Sources that listen or read, and those that cannot. */
+    public final AtomicLong runningSources = new AtomicLong();
+
+    public final AtomicLong failingSources = new AtomicLong();
+
+    /** Records that were added to the search index. */
+    public final LongAdder indexed = new LongAdder();
+
+    /** How often the index was lost or damaged. */
+    public final LongAdder indexRebuilds = new LongAdder();
+
+    public final AtomicLong indexBytes = new AtomicLong();
+
+    /** Events of all projects that are not indexed; they are counted every few seconds. */
+    public final AtomicLong indexBehindBatches = new AtomicLong();
+
+    /** For how long the index has not reached the last record of a project. */
+    public final AtomicLong indexBehindSeconds = new AtomicLong();
+    /** 1 while the index cannot write. */
+    public final AtomicLong indexPaused = new AtomicLong();
+
+    public final AiCounters ai = new AiCounters();
+
+    public LogAnalysisCounters() {
+        for (IngestProblem each : IngestProblem.values()) {
+            problems.put(each, new LongAdder());
+        }
+    }
+
+    /** The usage of the heap budget. */
+    public long heapBytes() {
+        return memoryBytes.get() + jobHeapBytes.get() + requestHeapBytes.get();
+    }
+
+    public void received(String protocol, long lines) {
+        received.computeIfAbsent(protocol, name -> new LongAdder()).add(lines);
+    }
+
+    public void analysisEnded(String outcome) {
+        analyses.computeIfAbsent(outcome, _ -> new LongAdder()).increment();
+    }
+
+    public void problem(IngestProblem problem, long lines) {
+        problems.computeIfAbsent(problem, each -> new LongAdder()).add(lines);
+    }
+
+    @Override
+    public void declare(Timers timers) {
+        ai.declare(timers);
+    }
+
+    @Override
+    public void collect(MetricCollector to) {
+        to.counter("logs_received_lines_total", "Lines that were accepted, by protocol.", points -> {
+            // So that the metric exists before the first line.
+            points.add(0, "protocol", "http");
+            received.forEach((protocol, lines) -> points.add(lines, "protocol", protocol));
+        });
+        to.counter(
+                "logs_problem_lines_total",
+                "Lines that were cut, rejected, dropped or not fully analysed, by problem.",
+                points -> problems.forEach((problem, lines) -> points.add(lines, "problem", problem.text())));
+        to.counter("logs_analyses_total", "Analyses that have ended, and stored ones that were reused.", points -> {
+            for (String outcome : List.of("completed", "failed", "cancelled", "cached")) {
+                points.add(analyses.getOrDefault(outcome, new LongAdder()), "outcome", outcome);
+            }
+        });
+        to.gauge("logs_pending_analyses", "Analyses that wait or run.", pendingAnalyses);
+        to.counter("logs_throttled_total", "How often a sender was refused or waited for a full backlog.", throttled);
+        to.counter("logs_processed_lines_total", "Lines that the worker has parsed and mined.", processed);
+        to.counter("logs_evicted_patterns_total", "Patterns that were evicted for lack of memory.", evictedPatterns);
+        to.counter("logs_checkpoints_total", "How often the worker has stored its results.", checkpoints);
+        to.counter(
+                "logs_worker_errors_total",
+                "How often the worker loaded a project again after an error.",
+                workerErrors);
+        to.counter("logs_indexed_records_total", "Records that were added to the search index.", indexed);
+        to.counter("logs_index_rebuilds_total", "How often the search index was lost or damaged.", indexRebuilds);
+        to.gauge("logs_index_bytes", "Size of the search index.", indexBytes);
+        to.gauge("logs_index_behind_batches", "Batches of records that are not indexed.", indexBehindBatches);
+        to.gauge("logs_index_behind_seconds", "For how long the search index is behind.", indexBehindSeconds);
+        to.gauge("logs_index_paused", "1 while the search index cannot write.", indexPaused);
+        to.gauge("logs_worker_memory_bytes", "Heap of the projects that the worker has loaded.", memoryBytes);
+        to.gauge("logs_worker_projects", "Projects that the worker has loaded.", loadedProjects);
+        to.gauge("logs_backlog_bytes", "Compressed input that is not processed.", backlogBytes);
+        to.gauge(
+                "logs_backlog_age_seconds",
+                "Age of the oldest input that is not processed.",
+                backlogAgeMillis.get() / 1e3);
+        to.gauge("logs_budget_bytes", "Memory of logs, jobs and API monitoring, by type.", points -> {
+            points.add(storedBytes.getAsLong(), "type", "stored");
+            points.add(storedBytesMax.getAsLong(), "type", "stored_max");
+            points.add(heapBytes(), "type", "heap");
+        });
+        to.counter(
+                "logs_budget_evictions_total",
+                "How often the budget removed records before their retention.",
+                evictions.getAsLong());
+        ai.collect(to);
+        to.gauge("logs_sources", "Sources that listen or read, and those that cannot, by state.", points -> {
+            points.add(runningSources, "state", "running");
+            points.add(failingSources, "state", "failing");
+        });
+    }
+}
