@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle.family;
 
+import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.admin.HttpConnectionRegistry;
 import io.synap.server.core.admin.ServerAdmin;
@@ -21,6 +22,9 @@ import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.transport.embedded.EmbeddedCommandProvider;
+import io.synap.server.transport.http.HttpCommandProvider;
+import io.synap.server.transport.http.HttpRoutes;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dependencies of all command handlers, shared by all event loops and transports. Thread-safe.
@@ -58,7 +62,7 @@ public record CommandServices(
         ExtensionHost logs,
         CompletionPublisher.Reports reports,
         CollectionHandlerRegistry.Shared collections)
-        implements EmbeddedCommandProvider {
+        implements EmbeddedCommandProvider, HttpCommandProvider {
     @Override
     public void register(CommandExecutor loop, CommandMetricsRecorder metrics) {
         var _ = new CommandFamilies(loop, this, metrics);
@@ -67,5 +71,15 @@ public record CommandServices(
     @Override
     public void sweepPresence() {
         var _ = rooms.presence().sweep();
+    }
+
+    @Override
+    public HttpRoutes routes(CommandExecutor loop, CommandMetricsRecorder metrics) {
+        return new CommandFamilies(loop, this, metrics).routes();
+    }
+
+    @Override
+    public @Nullable AccessRecordSink newAccessRecordSink() {
+        return logs.newAccessRecordSink();
     }
 }
