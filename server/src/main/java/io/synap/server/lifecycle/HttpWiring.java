@@ -58,7 +58,6 @@ import io.synap.server.transport.mcp.McpToolMetrics;
 import io.synap.server.transport.resp.RespClientListEntry;
 import io.synap.server.transport.resp.RespServer;
 import io.synap.server.transport.sse.SseLimits;
-import io.synap.server.transport.sse.SseMetricsRecorder;
 import io.synap.server.transport.sse.SseRoutes;
 import io.synap.server.transport.sse.SseStreamMetrics;
 import io.synap.server.transport.websocket.WebSocketEndpoint;

@@ -3,8 +3,6 @@ package io.synap.server.core.performance;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
-import io.synap.server.core.performance.CustomMetrics;
-import io.synap.server.core.performance.PerformanceMonitor;
 import java.util.Map;
 import java.util.stream.Stream;
 

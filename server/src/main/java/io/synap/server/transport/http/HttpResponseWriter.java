@@ -10,7 +10,6 @@ import io.synap.server.core.logging.LogContext;
 import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.LargeValueBody;
-import io.synap.server.lifecycle.extension.AccessRecordWriter;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -55,8 +54,7 @@ final class HttpResponseWriter {
     private long dateSeconds;
 
     /** @param gzipBytesMin the size from which replies are compressed; 0 for never */
-    HttpResponseWriter(
-            Context context, int gzipBytesMin, HttpMetrics metrics, @Nullable AccessRecordSink records) {
+    HttpResponseWriter(Context context, int gzipBytesMin, HttpMetrics metrics, @Nullable AccessRecordSink records) {
         this.recorder = records == null ? null : new HttpAccessRecorder(records);
         this.context = context;
         this.gzipBytesMin = gzipBytesMin;

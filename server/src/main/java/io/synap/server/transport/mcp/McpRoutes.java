@@ -1,5 +1,18 @@
 package io.synap.server.transport.mcp;
 
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.ofValue;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.mapOf;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -21,18 +34,6 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import static io.synap.protocol.command.Field.field;
-import static io.synap.protocol.command.Field.flag;
-import static io.synap.protocol.command.Field.map;
-import static io.synap.protocol.command.Field.string;
-import static io.synap.protocol.command.FieldSchema.ofValue;
-import static io.synap.protocol.command.FieldSchema.optional;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.JsonType.mapOf;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** {@code POST /mcp}: the methods of the protocol. Each request gets one JSON object as its answer. Confined to one event loop. */
 public final class McpRoutes implements SubscriptionTransport {

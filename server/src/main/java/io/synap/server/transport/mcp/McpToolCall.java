@@ -1,5 +1,7 @@
 package io.synap.server.transport.mcp;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -21,7 +23,6 @@ import io.synap.server.transport.http.ResultTransformingCall;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.stream.Collectors;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** One call of a tool, or one read of its resource. Confined to its event loop, except for {@link #rewrite}. */
 final class McpToolCall extends ResultTransformingCall {

@@ -1,5 +1,8 @@
 package io.synap.server.core.performance;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
@@ -20,8 +23,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** With the default settings, and a server that the test plays. */
 class PerformanceMonitorTest {
