@@ -19,11 +19,13 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.Timer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -40,6 +42,40 @@ final class ArchitectureTest {
     /** It runs in the Vert.x of an application. */
     private static final DescribedPredicate<JavaClass> VERTX_MIDDLEWARE =
             describe("the middleware for Vert.x", type -> type.getName().startsWith("io.synap.middleware.Vertx"));
+
+    /** The aim is about 40. */
+    private static final int PACKAGE_FILES_MAX = 45;
+
+    /** Programs of users import these types, so they cannot move. */
+    private static final DescribedPredicate<JavaClass> RELEASED =
+            resideInAnyPackage("io.synap.client..", "io.synap.middleware..", "io.synap.server.config");
+
+    private static final Set<String> RESP_HANDLER_CLASSES = Set.of(
+            "AtomicCommandExecutor",
+            "BlockingCommand",
+            "CrossSlotCheck",
+            "RespCaller",
+            "RespClientState",
+            "RespCommandContext",
+            "RespCommandEntry",
+            "RespCommandHandler",
+            "RespCommandTable",
+            "RespConnection",
+            "RespEventLoop",
+            "RespPushBuffer",
+            "RespSettings",
+            "ResumableCommand",
+            "SlicedCommandProgress",
+            "SlowCommandTimer",
+            "SubcommandDispatcher",
+            "SuspendedCommand");
+
+    private static final DescribedPredicate<JavaClass> RESP_HANDLER_API = resideInAnyPackage(
+                    "..resp.codec", "..resp.key", "..resp.stats")
+            .or(describe(
+                    "the classes for RESP handlers",
+                    type -> RESP_HANDLER_CLASSES.contains(
+                            type.getEnclosingClass().orElse(type).getSimpleName())));
 
     @Test
     void everyModuleIsRead() {
@@ -122,11 +158,11 @@ final class ArchitectureTest {
         for (String transport : List.of("http", "websocket", "sse", "mcp", "resp", "embedded")) {
             noClasses()
                     .that()
-                    .resideInAPackage("io.synap.server." + transport + "..")
+                    .resideInAPackage("io.synap.server.transport." + transport + "..")
                     .should()
                     .dependOnClassesThat(resideInAnyPackage(TRANSPORTS.stream()
                             .filter(other -> !other.equals(transport))
-                            .map(other -> "io.synap.server." + other + "..")
+                            .map(other -> "io.synap.server.transport." + other + "..")
                             .toArray(String[]::new)))
                     .because("what two transports share belongs to the commands behind them")
                     .check(CLASSES);
@@ -134,22 +170,62 @@ final class ArchitectureTest {
     }
 
     @Test
-    void commandsDoNotKnowWhatCarriesThem() {
+    void transportsDependOnNoFamily() {
         noClasses()
                 .that()
-                .resideInAnyPackage(
-                        "io.synap.server.core.dispatch..",
-                        "io.synap.server.core.value..",
-                        "io.synap.server.lifecycle.family..")
+                .resideInAPackage("io.synap.server.transport..")
+                .and()
+                .doNotHaveSimpleName("FastPath")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "io.synap.server.transport.http..",
-                        "io.synap.server.transport.websocket..",
-                        "io.synap.server.transport.sse..",
-                        "io.synap.server.transport.resp..",
-                        "io.synap.server.transport.embedded..")
+                .resideInAnyPackage("io.synap.server.data..", "io.synap.server.lifecycle..")
+                .because("lifecycle hands the commands to each transport")
                 .check(CLASSES);
+    }
+
+    @Test
+    void theCoreAndTheClusterDependOnNoTransport() {
+        noClasses()
+                .that()
+                .resideInAnyPackage("io.synap.server.core..", "io.synap.server.cluster..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.synap.server.transport..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void familiesUseOnlyTheHandlerApiOfTheRedisProtocol() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.synap.server.data..")
+                .should()
+                .dependOnClassesThat(
+                        resideInAnyPackage("io.synap.server.transport..").and(not(RESP_HANDLER_API)))
+                .because("JSON handlers serve several transports, and RESP handlers do not manage connections")
+                .check(CLASSES);
+    }
+
+    @Test
+    void theServerHasFewTopLevelPackages() {
+        assertThat(CLASSES.stream()
+                        .map(JavaClass::getPackageName)
+                        .filter(name -> name.startsWith("io.synap.server."))
+                        .map(name -> name.split("\\.", -1)[3])
+                        .distinct())
+                .hasSizeLessThanOrEqualTo(8);
+    }
+
+    @Test
+    void packagesAreSmall() {
+        Map<String, Long> files = CLASSES.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .filter(not(RELEASED))
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
+        assertThat(files.entrySet())
+                .as("packages to split by feature")
+                .filteredOn(each -> each.getValue() > PACKAGE_FILES_MAX)
+                .isEmpty();
     }
 
     @Test

@@ -118,7 +118,7 @@ public final class CollectionAccessor {
      * @throws SynapException if it is rejected
      */
     public static OperationOutcome write(RespCommandContext request, KeyspaceEventType event, long operation) {
-        request.event(event);
+        request.access().event(event);
         OperationOutcome outcome = request.access().write(operation, ShardAccessor.noSink());
         ErrorCode rejection = outcome.rejection();
         if (rejection != null) {

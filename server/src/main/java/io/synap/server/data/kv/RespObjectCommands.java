@@ -10,7 +10,7 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SubcommandDispatcher;
 
-/** OBJECT: how Redis would store a value, which some tools request. Confined to one event loop. */
+/** OBJECT, which shows how Redis would store a value, and MEMORY USAGE. Confined to one event loop. */
 public final class RespObjectCommands {
     private static final int EMBEDDED_BYTES_MAX = 44;
     private static final int SHARED_INTEGERS = 10_000;

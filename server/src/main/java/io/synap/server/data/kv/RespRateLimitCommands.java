@@ -4,7 +4,7 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
-/** CL.THROTTLE, with the arguments and replies of the module redis-cell. Stateless. */
+/** CL.THROTTLE, with the arguments and replies of the module redis-cell. Confined to one event loop. */
 final class RespRateLimitCommands {
     private static final int QUANTITY = 5;
     private static final long NANOS_PER_SECOND = 1_000_000_000;

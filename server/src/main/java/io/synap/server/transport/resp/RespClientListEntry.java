@@ -4,7 +4,7 @@ import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.ClientTrackingState.Mode;
 import java.util.regex.Pattern;
 
-/** A connection for reports. Immutable. */
+/** A connection in the client list of the HTTP API; the static methods give the fields of CLIENT LIST. Immutable. */
 public record RespClientListEntry(
         long id, String address, String name, String lastCommand, long ageSeconds, long idleSeconds) {
     /** Characters that would end a field or a line of the list. */

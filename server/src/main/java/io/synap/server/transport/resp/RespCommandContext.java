@@ -14,7 +14,6 @@ import io.synap.protocol.resp.RespText;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.data.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.codec.ReplyPart;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;
@@ -477,10 +476,5 @@ public final class RespCommandContext {
     /** The error for a deadline that is out of range. */
     public SynapException invalidExpire() {
         return new SynapException(ErrorCode.INVALID_EXPIRE, "invalid expire time in '" + name + "' command");
-    }
-
-    /** Names the event of the next write, for notifications and the change feed. */
-    public void event(KeyspaceEventType event) {
-        access().event(event);
     }
 }

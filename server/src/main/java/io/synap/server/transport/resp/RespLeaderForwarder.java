@@ -5,7 +5,6 @@ import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
-import io.synap.server.transport.resp.command.RespReplicationCommands;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.ContextInternal;
@@ -21,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * Forwards whole connections from a member of a cluster to its leader. Confined to one event loop.
  *
  * <p>A connection is forwarded with the first command that the leader has to execute. The leader learns the client's
- * address, its credentials and the state of the connection first, see {@link RespReplicationCommands}.
+ * address, its credentials and the state of the connection first, see {@code RespReplicationCommands}.
  */
 public final class RespLeaderForwarder {
     /** The option of REPLCONF with which a member of the cluster forwards a connection. */
