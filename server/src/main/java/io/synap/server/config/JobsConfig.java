@@ -1,6 +1,5 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.JobSettings;
 import java.util.List;
 
 /** The section {@code jobs}. */
@@ -28,9 +27,4 @@ public record JobsConfig(
         @Setting(
                 value = "false",
                 about = "Whether the default schedules are paused, unless they were changed or have run.")
-        boolean defaultsPaused) {
-
-    public JobSettings settings() {
-        return new JobSettings(webhookHosts, waitingMax, historyMax, defaultsPaused);
-    }
-}
+        boolean defaultsPaused) {}

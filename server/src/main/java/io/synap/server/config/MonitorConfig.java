@@ -1,8 +1,6 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.ApiMonitorSettings;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /** The section {@code monitor}: records of HTTP requests. */
@@ -38,15 +36,4 @@ public record MonitorConfig(
         @Setting(value = "auto", about = "MaxMind DB file with the places of IP addresses; auto uses none.")
         Optional<String> geoFile,
 
-        WindowsConfig windows) {
-
-    public ApiMonitorSettings settings() {
-        return new ApiMonitorSettings(
-                paths,
-                project,
-                retentionBytes,
-                geoHeader.orElse("").toLowerCase(Locale.ROOT),
-                geoFile.orElse(""),
-                windows.settings());
-    }
-}
+        WindowsConfig windows) {}

@@ -1,7 +1,5 @@
 package io.synap.server.config;
 
-import io.synap.analysis.store.ReplaySettings;
-import java.time.Duration;
 import java.util.List;
 
 /** The section {@code replay}: snapshots of requests, and their replay. */
@@ -53,19 +51,4 @@ public record ReplayConfig(
                 value = "32mb",
                 range = "1mb..1gb",
                 about = "Bytes of snapshots that a project keeps, at most an eighth of memory.max.")
-        long retentionBytes) {
-
-    /** @param roomsBytesMax the memory for rooms; 0 for no limit */
-    public ReplaySettings settings(long roomsBytesMax) {
-        return new ReplaySettings(
-                allowedHosts,
-                blockedPaths,
-                Duration.ofMillis(timeoutMillis),
-                concurrentMax,
-                redaction.equals("personal"),
-                (int) bodyBytesMax,
-                snapshotsPerSecond,
-                Duration.ofHours(retentionHours),
-                roomsBytesMax == 0 ? retentionBytes : Math.min(retentionBytes, roomsBytesMax / 8));
-    }
-}
+        long retentionBytes) {}

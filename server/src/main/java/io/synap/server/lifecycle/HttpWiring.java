@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import io.synap.analysis.store.LogAnalysisSettings;
+import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.NameFormatter;
@@ -41,8 +41,10 @@ import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.server.lifecycle.extension.ExtensionHost;
+import io.synap.server.lifecycle.extension.ExtensionSettings;
 import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.lifecycle.mcp.McpLogTools;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.http.HttpLimits;
 import io.synap.server.transport.http.HttpMetricsRecorder;
@@ -120,7 +122,7 @@ final class HttpWiring implements ServerAdmin {
             AccountAuthenticator accounts,
             RoomSubscriptionContext rooms,
             CompletionPublisher completions,
-            LogAnalysisService logs,
+            ExtensionHost logs,
             PerformanceMonitor performance) {
         return new CommandServices(
                 storage.node(),
@@ -174,9 +176,9 @@ final class HttpWiring implements ServerAdmin {
         WebSocketSettings sockets = webSockets(config.websocket());
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
         SseMetricsRecorder metrics = new SseCounters(telemetry.sse());
-        LogAnalysisSettings logs = LogAnalysisWiring.settings(config, 0, Optional.empty());
-        McpSettings tools =
-                new McpSettings(config.logs().enabled(), logs.links().publicUrl(), logs.redaction());
+        LogAnalysisSettings logs = ExtensionSettings.logs(config, 0, Optional.empty());
+        McpSettings tools = new McpSettings(
+                config.logs().enabled(), logs.links().publicUrl(), logs.redaction(), () -> McpLogTools.CATALOGUE);
         McpLongPollRegistry waits = new McpLongPollRegistry();
         return List.of(
                 loop -> new SseRoutes(loop, events, metrics),

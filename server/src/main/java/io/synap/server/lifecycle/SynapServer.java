@@ -15,7 +15,7 @@ import io.synap.server.core.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.EventLoopLagMetrics;
-import io.synap.server.core.metrics.LogAnalysisMetrics;
+import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.performance.PerformanceMonitor;
@@ -70,7 +70,7 @@ public final class SynapServer {
     private final Telemetry telemetry;
     private final PubSubService pubSub;
     private final RoomWiring rooms;
-    private final LogAnalysisWiring logs;
+    private final ExtensionWiring logs;
     private final PerformanceWiring performance = new PerformanceWiring();
     private final CountDownLatch end = new CountDownLatch(1);
     private final FutureTask<Boolean> stop = new FutureTask<>(this::stopAll);
@@ -119,7 +119,7 @@ public final class SynapServer {
         this.telemetry = new Telemetry(config.metrics(), config.persistence().dir());
         this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
         this.rooms = RoomWiring.of(config, storage, telemetry);
-        this.logs = new LogAnalysisWiring(
+        this.logs = new ExtensionWiring(
                 config,
                 storage.node(),
                 config.persistence().enabled()
@@ -292,7 +292,7 @@ public final class SynapServer {
         rooms.watch(storage, telemetry, config.metrics().namesMax());
         telemetry.add(new ChangeFeedMetrics(changes));
         telemetry.add(new SessionMetrics(storage.engine()));
-        telemetry.add(new LogAnalysisMetrics(logs.service().counters()));
+        telemetry.add(new ExtensionMetricSource(logs.metrics()));
         telemetry.add(tls);
         telemetry.add(tracing);
     }
@@ -383,7 +383,7 @@ public final class SynapServer {
         return Objects.requireNonNull(accounts);
     }
 
-    LogAnalysisWiring logs() {
+    ExtensionWiring logs() {
         return logs;
     }
 

@@ -1,14 +1,5 @@
 package io.synap.structure;
 
-import static com.tngtech.archunit.base.DescribedPredicate.describe;
-import static com.tngtech.archunit.base.DescribedPredicate.not;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -28,6 +19,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 /** Who may know whom. ARCHITECTURE.md states the same rules in prose. */
 @Tag("ci")
@@ -85,7 +84,11 @@ final class ArchitectureTest {
                 "replication",
                 "client",
                 "cli",
-                "analysis",
+                "extension",
+                "logs",
+                "jobs",
+                "monitoring",
+                "alerting",
                 "server",
                 "middleware",
                 "examples",
@@ -124,9 +127,41 @@ final class ArchitectureTest {
     }
 
     @Test
-    void analysisSeesOnlyTheClient() {
-        // The errors of the client have the codes of the one table.
-        moduleSeesOnly("analysis", "client", "protocol.error");
+    void extensionsSeeOnlyTheirApiTheClientAndEarlierExtensions() {
+        moduleSeesOnly("extension", "client", "protocol");
+        moduleSeesOnly("analysis");
+        moduleSeesOnly("logs", "extension", "client", "protocol", "analysis");
+        moduleSeesOnly("jobs", "extension", "client", "protocol", "logs");
+        moduleSeesOnly("monitoring", "extension", "client", "protocol", "logs", "jobs");
+        moduleSeesOnly("alerting", "extension", "client", "protocol", "logs", "monitoring");
+    }
+
+    @Test
+    void onlyTheLifecycleAndTheProgramImportAnExtension() {
+        noClasses()
+                .that()
+                .resideInAPackage(packageOf("server"))
+                .and()
+                .resideOutsideOfPackages(packageOf("server.lifecycle"), packageOf("server.cli"))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        packageOf("logs"),
+                        packageOf("analysis"),
+                        packageOf("jobs"),
+                        packageOf("monitoring"),
+                        packageOf("alerting"))
+                .check(CLASSES);
+    }
+
+    @Test
+    void aLayerOfLogAnalysisSeesOnlyEarlierLayers() {
+        List<String> allowed = new ArrayList<>(List.of("extension", "client", "protocol", "analysis"));
+        for (String layer :
+                List.of("parse", "store", "mining", "ingest", "query", "analysis", "assistant", "export", "admin")) {
+            moduleSeesOnly("logs." + layer, allowed.toArray(String[]::new));
+            allowed.add("logs." + layer);
+        }
     }
 
     @Test

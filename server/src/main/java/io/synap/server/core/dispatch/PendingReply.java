@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.analysis.trace.Traceparent;
+import io.synap.extension.http.Traceparent;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;

@@ -1,8 +1,8 @@
 package io.synap.server.core.dispatch;
 
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.analysis.command.RetryAfterException;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.extension.command.RetryAfterException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.durability.LogSyncBarrier;

@@ -19,7 +19,7 @@ import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.transport.embedded.EmbeddedCommandProvider;
 
 /**
@@ -55,7 +55,7 @@ public record CommandServices(
         PerformanceMonitor performance,
         HttpConnectionRegistry clients,
         AccountAuthenticator accounts,
-        LogAnalysisService logs,
+        ExtensionHost logs,
         CompletionPublisher.Reports reports,
         CollectionHandlerRegistry.Shared collections)
         implements EmbeddedCommandProvider {

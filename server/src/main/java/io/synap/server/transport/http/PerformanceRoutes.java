@@ -1,10 +1,10 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.export.PerformanceHtmlReport;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.command.PerformanceCommandCatalogue;
+import io.synap.server.core.performance.PerformanceHtmlReport;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.value.JsonObjectReader;
 import java.nio.charset.StandardCharsets;
