@@ -231,14 +231,15 @@ final class ArchitectureTest {
     }
 
     @Test
-    void familiesUseOnlyTheHandlerApiOfTheRedisProtocol() {
+    void familiesUseOnlyHttpAndTheRespHandlerApi() {
         noClasses()
                 .that()
                 .resideInAPackage("io.synap.server.data..")
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage("io.synap.server.transport..").and(not(RESP_HANDLER_API)))
-                .because("JSON handlers serve several transports, and RESP handlers do not manage connections")
+                .dependOnClassesThat(resideInAnyPackage("io.synap.server.transport..")
+                        .and(resideOutsideOfPackages("io.synap.server.transport.http.."))
+                        .and(not(RESP_HANDLER_API)))
+                .because("a family has HTTP routes and RESP handlers, and manages no connections")
                 .check(CLASSES);
     }
 
