@@ -22,7 +22,7 @@ public final class LogCommandCatalogue {
             .flatMap(extension -> extension.commands().stream())
             .toList();
 
-    static final List<CommandSpec> ALL = Stream.concat(
+    public static final List<CommandSpec> ALL = Stream.concat(
                     DECLARED.stream().map(LogCommandCatalogue::spec),
                     Stream.of(
                             CommandSpec.read(
