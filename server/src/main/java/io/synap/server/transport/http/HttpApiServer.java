@@ -41,7 +41,7 @@ public final class HttpApiServer {
             TrustedProxies proxies,
             HttpCommandProvider services,
             HttpLimits limits,
-            HttpMetricsRecorder metrics,
+            HttpMetrics metrics,
             CommandMetricsRecorder calls,
             RequestIdGenerator requestIds,
             List<SubscriptionTransport.Factory> live,
