@@ -1,6 +1,5 @@
 package io.synap.logs.descriptor;
 
-import io.synap.extension.command.ExtensionFields;
 import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.command;
@@ -13,6 +12,7 @@ import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionFields;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
@@ -132,7 +132,8 @@ public final class LokiDescriptors {
     private static CommandSpec read(String name, String path, String summary) {
         return routed(
                 command(READ, name, summary)
-                        .unnamed().pathVariables(ExtensionFields.PROJECT)
+                        .unnamed()
+                        .pathVariables(ExtensionFields.PROJECT)
                         .answers(FieldSchema.ofValue(
                                 mapOf(ANY), "The answer in the form of Loki, with warnings if it is partial.")),
                 get(ROOT + path));
