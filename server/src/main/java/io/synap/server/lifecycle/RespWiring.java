@@ -9,13 +9,14 @@ import io.synap.server.config.RespConfig;
 import io.synap.server.config.ScriptsConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.metrics.KvOperationLabel;
-import io.synap.server.core.metrics.KvStatusLabel;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.KvOperationLabel;
+import io.synap.server.core.commandstats.KvStatusLabel;
 import io.synap.server.core.metrics.ProcessMetrics;
-import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.ScriptLimits;
 import io.synap.server.data.script.SharedScriptState;
 import io.synap.server.data.stream.StreamLimits;
@@ -39,19 +40,19 @@ final class RespWiring implements RespAdminOperations {
 
     private final RedisConfig names;
     private final AdminOperations operations;
-    private final Telemetry telemetry;
+    private final CommandMetrics commandMetrics;
     private final AccountAuthenticator accounts;
     private final ReplicationAdmin replication;
 
     RespWiring(
             LiveSettings live,
             AdminOperations operations,
-            Telemetry telemetry,
+            CommandMetrics commandMetrics,
             AccountAuthenticator accounts,
             ReplicationAdmin replication) {
         this.replication = replication;
         this.accounts = accounts;
-        this.telemetry = telemetry;
+        this.commandMetrics = commandMetrics;
         this.names = new RedisConfig(live);
         this.operations = operations;
     }
@@ -86,7 +87,7 @@ final class RespWiring implements RespAdminOperations {
         ScriptsConfig limits = config.scripts();
         SharedScriptState scripts = new SharedScriptState(node);
         scripts.limit(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
-        return new RespCommandFamilies(streams(config), QueueWiring.limits(config), pubSub, scripts, this);
+        return new RespCommandFamilies(streams(config), queues(config), pubSub, scripts, this);
     }
 
     /** The limits of rooms, on every transport. */
@@ -123,8 +124,8 @@ final class RespWiring implements RespAdminOperations {
             line.accept("used_memory_rss", ProcessMetrics.residentBytes());
         }
         if (section.equals("stats")) {
-            line.accept("keyspace_hits", telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS));
-            line.accept("keyspace_misses", telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS));
+            line.accept("keyspace_hits", commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS));
+            line.accept("keyspace_misses", commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS));
         }
     }
 
@@ -151,5 +152,11 @@ final class RespWiring implements RespAdminOperations {
     @Override
     public void shutdown(boolean snapshot) {
         operations.shutdown(snapshot);
+    }
+
+    static QueueLimits queues(SynapConfig config) {
+        return new QueueLimits(
+                Math.toIntExact(config.limits().messageBytesMax()),
+                config.limits().queuesMax());
     }
 }

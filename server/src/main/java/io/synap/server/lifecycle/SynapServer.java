@@ -1,35 +1,45 @@
 package io.synap.server.lifecycle;
 
-import io.synap.client.transport.AnswerThread;
 import io.synap.client.transport.Transport;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.cluster.membership.ClusterSettings;
+import io.synap.server.cluster.replica.ReplicationMetrics;
 import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.ResourceMetricFamily;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.logging.Logging;
 import io.synap.server.core.metrics.EventLoopLagMetrics;
 import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ExpirySweeper;
+import io.synap.server.core.node.SessionMetrics;
 import io.synap.server.core.performance.PerformanceMonitor;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.tracing.Tracing;
+import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
+import io.synap.server.data.feed.ChangeFeedMetrics;
+import io.synap.server.data.kv.KeyspaceMetrics;
 import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.queue.QueueMetrics;
 import io.synap.server.lifecycle.family.CommandServices;
 import io.synap.server.lifecycle.family.RespCommandFamilies;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.resp.RespServer;
-import io.vertx.core.Context;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
+import io.synap.server.transport.resp.stats.RespMetrics;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
@@ -42,9 +52,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,13 +75,14 @@ public final class SynapServer {
     private final TlsWiring tls;
     private final TracingWiring tracing;
     private final Telemetry telemetry;
+    private final CommandMetrics commandMetrics;
+    private final RespMetrics respMetrics = new RespMetrics();
     private final PubSubService pubSub;
     private final RoomWiring rooms;
     private final ExtensionWiring logs;
     private final PerformanceWiring performance = new PerformanceWiring();
     private final CountDownLatch end = new CountDownLatch(1);
-    private final FutureTask<Boolean> stop = new FutureTask<>(this::stopAll);
-    private final AtomicBoolean stopping = new AtomicBoolean();
+    private final ShutdownTask shutdown = new ShutdownTask(this::stopAll);
     private @Nullable RespServer resp;
     private @Nullable HttpApiServer http;
     private @Nullable RoomAuditLog audit;
@@ -117,8 +125,9 @@ public final class SynapServer {
                         config.feed().catchUpsMax(),
                         config.feed().pendingBytesMax()));
         this.telemetry = new Telemetry(config.metrics(), config.persistence().dir());
+        this.commandMetrics = new CommandMetrics(config.metrics().namesMax(), OperationRequester.requestRoom(""));
         this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
-        this.rooms = RoomWiring.of(config, storage, telemetry);
+        this.rooms = RoomWiring.of(config, storage, telemetry, commandMetrics);
         this.logs = new ExtensionWiring(
                 config,
                 storage.node(),
@@ -236,8 +245,8 @@ public final class SynapServer {
                 ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
         replication = copies;
         telemetry.add(new ReplicationMetrics(copies));
-        RespCommandFamilies families =
-                new RespWiring(live, operations, telemetry, opened, copies).families(config, storage.node(), pubSub);
+        RespCommandFamilies families = new RespWiring(live, operations, commandMetrics, opened, copies)
+                .families(config, storage.node(), pubSub);
         // Other transports use its handlers, also if its port is off.
         RespServer edge = new RespServer(
                 vertx,
@@ -247,7 +256,7 @@ public final class SynapServer {
                 storage.node(),
                 control,
                 families,
-                () -> new RespMetricsWiring(telemetry, tracing.tracing()));
+                () -> new RespCommandMetrics(respMetrics, commandMetrics, tracing.tracing()));
         live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
         ClusterSettings settings = new ClusterSettings(storage.node(), live);
         resp = edge;
@@ -256,8 +265,8 @@ public final class SynapServer {
                     edge.start(), "resp", config.resp().host(), config.resp().port());
         }
         RaftGroupClient group = ClusterWiring.group(config);
-        HttpWiring wiring =
-                new HttpWiring(config, storage, operations, telemetry, changes, pubSub, edge, copies, group);
+        HttpWiring wiring = new HttpWiring(
+                config, storage, operations, telemetry, commandMetrics, changes, pubSub, edge, copies, group);
         services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service(), monitor);
         logs.open(services, events, vertx, group != null);
         if (config.http().enabled()) {
@@ -286,10 +295,15 @@ public final class SynapServer {
 
     /** Registers the metrics of what exists before the transports. */
     private void watch() {
-        StorageGauges.watch(telemetry, storage, expiry);
+        telemetry.add(commandMetrics);
+        telemetry.add(respMetrics);
+        telemetry.add(new ServerInfoMetrics(storage.node()));
+        telemetry.add(new KeyspaceMetrics(storage.node(), expiry));
+        telemetry.add(new PersistenceMetrics(storage.persistence()));
+        telemetry.add(new QueueMetrics(storage.node(), commandMetrics.names(ResourceMetricFamily.QUEUE)));
         telemetry.add(new EventLoopLagMetrics(((VertxInternal) vertx).nettyEventLoopGroup()));
         KeyspaceNotificationWiring.start(storage.node(), pubSub, vertx, telemetry);
-        rooms.watch(storage, telemetry, config.metrics().namesMax());
+        rooms.watch(storage, telemetry, commandMetrics, config.metrics().namesMax());
         telemetry.add(new ChangeFeedMetrics(changes));
         telemetry.add(new SessionMetrics(storage.engine()));
         telemetry.add(new ExtensionMetricSource(logs.metrics()));
@@ -344,7 +358,7 @@ public final class SynapServer {
         if (edge == null) {
             edge = new EmbeddedEndpoint(
                     Objects.requireNonNull(services),
-                    () -> new CommandMetricsWiring(telemetry, Tracing.OFF),
+                    () -> new CommandMetricsRecorder(commandMetrics, Tracing.OFF),
                     config.websocket().subscriptionsMax());
             embedded = edge;
         }
@@ -420,37 +434,7 @@ public final class SynapServer {
      *     wait
      */
     public boolean close() {
-        if (stopping.compareAndSet(false, true)) {
-            // The caller's thread may be interrupted, or may have to end.
-            var _ = Thread.ofPlatform().name("synap-server-stop").daemon(false).start(stop);
-        }
-        return !isOwnThread() && awaitStop();
-    }
-
-    private boolean isOwnThread() {
-        Context context = Vertx.currentContext();
-        return Thread.currentThread() instanceof AnswerThread || (context != null && vertx.equals(context.owner()));
-    }
-
-    private boolean awaitStop() {
-        boolean interrupted = false;
-        try {
-            while (true) {
-                try {
-                    return stop.get();
-                } catch (InterruptedException hurried) {
-                    // The data directory is in use until the server has stopped.
-                    interrupted = true;
-                } catch (ExecutionException failed) {
-                    LOG.error("the server did not stop cleanly", failed.getCause());
-                    return false;
-                }
-            }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        return shutdown.run(vertx);
     }
 
     private boolean stopAll() {

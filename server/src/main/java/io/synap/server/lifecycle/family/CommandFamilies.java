@@ -27,9 +27,9 @@ import io.synap.server.lifecycle.extension.AnalysisProgressSource;
 import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import io.synap.server.lifecycle.extension.LogTailSource;
 import io.synap.server.lifecycle.extension.WindowSubscriptionSource;
-import io.synap.server.transport.http.endpoint.CommandEnvelopeRoutes;
 import io.synap.server.transport.http.ExtensionRoutes;
 import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.endpoint.CommandEnvelopeRoutes;
 import io.synap.server.transport.http.endpoint.PerformanceRoutes;
 import io.synap.server.transport.http.endpoint.SystemRoutes;
 import java.util.ArrayList;
@@ -120,7 +120,7 @@ public final class CommandFamilies {
         new SystemRoutes(setup.admin()).register(routes);
         new PerformanceRoutes(setup.performance()).register(routes);
         new CommandEnvelopeRoutes(loop).register(routes);
-        routes.addAll(new ExtensionRoutes(logs).routes());
+        new ExtensionRoutes(logs).addTo(routes);
         return routes;
     }
 }

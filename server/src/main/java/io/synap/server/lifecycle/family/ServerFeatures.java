@@ -7,7 +7,7 @@ import io.synap.server.core.admin.ClusterDescriptors;
 import io.synap.server.core.admin.PerformanceDescriptors;
 import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.LogCommandCatalogue;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.data.collection.HashDescriptors;
 import io.synap.server.data.collection.ListDescriptors;
 import io.synap.server.data.collection.SetDescriptors;
@@ -57,7 +57,7 @@ public final class ServerFeatures implements CommandCatalogue.Source {
                         ClusterDescriptors.ALL,
                         AccountDescriptors.ALL,
                         PerformanceDescriptors.ALL,
-                        LogCommandCatalogue.ALL)
+                        ExtensionRegistry.commands())
                 .flatMap(List::stream)
                 .toList();
     }

@@ -1,22 +1,20 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.QueryString;
-import io.synap.server.transport.http.header.TrustedProxies;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.command.LogCommand;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Route;
-import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.lifecycle.extension.ExtensionDispatcher;
+import io.synap.server.transport.http.header.QueryString;
+import io.synap.server.transport.http.header.TrustedProxies;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -24,7 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The routes that the commands of log analysis declare. Confined to one event loop. */
+/** The routes that the commands of extensions declare. Confined to one event loop. */
 public final class ExtensionRoutes {
     private static final Set<String> CREDENTIALS =
             Set.of("authorization", "proxy-authorization", "cookie", "x-synap-member");
@@ -34,8 +32,10 @@ public final class ExtensionRoutes {
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Answer(int status, Map<String, String> headers, byte[] body) {
-        void put(LogCommand command, HttpServerExchange exchange) {
-            exchange.status(status == 0 ? command.status() : status).out().raw(body);
+        void put(HttpServerExchange exchange) {
+            exchange.status(status == 0 ? exchange.route().status() : status)
+                    .out()
+                    .raw(body);
             headers.forEach(exchange::replyHeader);
         }
     }
@@ -59,50 +59,16 @@ public final class ExtensionRoutes {
         this.calls = calls;
     }
 
-    public List<HttpRoute> routes() {
-        List<HttpRoute> routes = new ArrayList<>();
-        for (LogCommand command : LogCommandCatalogue.DECLARED) {
-            command.routes().forEach(declared -> routes.add(route(command, declared)));
+    public void addTo(HttpRoutes routes) {
+        for (CommandSpec command : ExtensionRegistry.commands()) {
+            for (Route route : command.routes()) {
+                List<String> variables = route.variables();
+                routes.add(route, exchange -> execute(command, variables, exchange));
+            }
         }
-        return routes;
     }
 
-    private HttpRoute route(LogCommand command, LogCommand.Route declared) {
-        String path = declared.path();
-        Route route = switch (declared.method()) {
-            case "GET" -> Route.get(path);
-            case "DELETE" -> Route.delete(path);
-            case "POST" -> Route.post(path).body(body(command));
-            case "PUT" -> Route.put(path).body(body(command));
-            case "PATCH" -> Route.patch(path).body(body(command));
-            default -> throw new IllegalArgumentException("no such method: " + declared);
-        };
-        if (command.body() != LogCommand.Body.ARGUMENTS) {
-            route = route.query(
-                    route.queryOf(CommandCatalogue.get(command.name())).withOthers());
-        }
-        if (!command.media().isEmpty()) {
-            route = route.answersAs(command.media().toArray(String[]::new));
-        }
-        if (command.has(LogCommand.Trait.PUBLIC)) {
-            route = route.forEverySite();
-        }
-        List<String> variables = Stream.of(path.split("/", -1))
-                .filter(segment -> segment.startsWith("{"))
-                .map(segment -> segment.substring(1, segment.length() - 1))
-                .toList();
-        return new HttpRoute(command.name(), route, exchange -> execute(command, variables, exchange));
-    }
-
-    private static Route.Body body(LogCommand command) {
-        return switch (command.body()) {
-            case ARGUMENTS -> Route.Body.JSON;
-            case BYTES -> Route.Body.BYTES;
-            case STREAM -> Route.Body.STREAM;
-        };
-    }
-
-    private void execute(LogCommand command, List<String> variables, HttpServerExchange exchange) {
+    private void execute(CommandSpec command, List<String> variables, HttpServerExchange exchange) {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         exchange.query().forEach(arguments::put);
         arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
@@ -119,7 +85,7 @@ public final class ExtensionRoutes {
                 arguments,
                 new ExtensionDispatcher.Content(headers(exchange), () -> body(exchange)),
                 reply -> encode(command, reply, exchange),
-                answer -> answer.put(command, exchange));
+                answer -> answer.put(exchange));
     }
 
     private static InputStream body(HttpServerExchange exchange) {
@@ -150,7 +116,7 @@ public final class ExtensionRoutes {
     }
 
     /** On the thread of the handler. */
-    private Answer encode(LogCommand command, ExtensionReply reply, HttpServerExchange exchange) {
+    private Answer encode(CommandSpec command, ExtensionReply reply, HttpServerExchange exchange) {
         return switch (reply) {
             case ExtensionReply.Value value -> new Answer(value.status(), Map.of(), calls.text(value));
             case ExtensionReply.Bytes bytes -> {
@@ -164,7 +130,7 @@ public final class ExtensionRoutes {
                     yield head;
                 }
                 byte[] rest = new ResponseBodyStream(
-                                exchange, () -> head.put(command, exchange), () -> calls.isStarving(command))
+                                exchange, () -> head.put(exchange), () -> calls.isStarving(command))
                         .fill(stream.writer());
                 yield new Answer(stream.status(), stream.headers(), rest);
             }

@@ -1,12 +1,12 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.OriginGuard;
-import io.synap.server.transport.http.header.TrustedProxies;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.socket.SharedEphemeralPorts;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -43,7 +43,7 @@ public final class HttpApiServer {
             TrustedProxies proxies,
             HttpCommandProvider services,
             HttpLimits limits,
-            HttpMetricsRecorder metrics,
+            HttpMetrics metrics,
             CommandMetricsRecorder calls,
             RequestIdGenerator requestIds,
             List<SubscriptionTransport.Factory> live,

@@ -1,7 +1,5 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.header.OriginGuard;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.internal.PlatformDependent;
 import io.synap.extension.http.AccessRecordSink;
@@ -12,6 +10,8 @@ import io.synap.server.core.logging.LogContext;
 import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.OriginGuard;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -47,7 +47,7 @@ final class HttpResponseWriter {
 
     private final Context context;
     private final int gzipBytesMin;
-    private final HttpMetricsRecorder.RouteCounter unrouted;
+    private final HttpRouteMetrics unrouted;
 
     /** Null if the server does not record its requests. */
     final @Nullable HttpAccessRecorder recorder;
@@ -56,8 +56,7 @@ final class HttpResponseWriter {
     private long dateSeconds;
 
     /** @param gzipBytesMin the size from which replies are compressed; 0 for never */
-    HttpResponseWriter(
-            Context context, int gzipBytesMin, HttpMetricsRecorder metrics, @Nullable AccessRecordSink records) {
+    HttpResponseWriter(Context context, int gzipBytesMin, HttpMetrics metrics, @Nullable AccessRecordSink records) {
         this.recorder = records == null ? null : new HttpAccessRecorder(records);
         this.context = context;
         this.gzipBytesMin = gzipBytesMin;
@@ -381,10 +380,10 @@ final class HttpResponseWriter {
             log(exchange, nanos);
         }
         if (entry == null) {
-            unrouted.done(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
+            unrouted.record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
             return;
         }
-        entry.counter().done(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
+        entry.counter().record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
         exchange.count(nanos);
     }
 }

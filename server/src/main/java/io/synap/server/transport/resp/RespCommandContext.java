@@ -478,9 +478,4 @@ public final class RespCommandContext {
     public SynapException invalidExpire() {
         return new SynapException(ErrorCode.INVALID_EXPIRE, "invalid expire time in '" + name + "' command");
     }
-
-    /** Names the event of the next write, for notifications and the change feed. */
-    public void event(KeyspaceEventType event) {
-        access().event(event);
-    }
 }

@@ -4,13 +4,13 @@ import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.HeapLimit;
-import io.synap.server.transport.http.header.ContentTypes;
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.RouteHandler;
 import io.synap.server.transport.http.SubscriptionPrechecks;
 import io.synap.server.transport.http.SubscriptionTransport;
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ public final class SseRoutes implements SubscriptionTransport {
 
     private final SseStreamRegistry streams;
 
-    public SseRoutes(Loop loop, SseLimits limits, SseMetricsRecorder metrics) {
+    public SseRoutes(Loop loop, SseLimits limits, SseStreamMetrics metrics) {
         streams = new SseStreamRegistry(loop.timers(), loop.commands(), limits, metrics);
     }
 

@@ -11,6 +11,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.extension.metrics.ServerMetricSource.Metric;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.core.metrics.HistogramSnapshot;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.MemoryBudget;
 import java.time.Clock;

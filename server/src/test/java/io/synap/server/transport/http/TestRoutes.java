@@ -1,6 +1,5 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
@@ -16,9 +15,9 @@ import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.pubsub.PubSubLimits;
-import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.lifecycle.family.CommandFamilies;
+import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import java.time.Clock;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -47,7 +46,7 @@ public final class TestRoutes {
     }
 
     private static CommandFamilies families(DataNode node, CommandExecutor loop) {
-        PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         ChangeFeed feed = new ChangeFeed(node, null, ChangeFeedLimits.DEFAULTS);
         return new CommandFamilies(
                 loop,

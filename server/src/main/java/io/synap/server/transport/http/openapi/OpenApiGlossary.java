@@ -22,27 +22,7 @@ import java.util.stream.Stream;
  * types from a glossary, whose format is described in {@code openapi/fields.txt}. Not changed after its construction.
  */
 final class OpenApiGlossary {
-    private static final List<String> FILES = List.of(
-            "fields",
-            "fields-logs",
-            "fields-requests",
-            "fields-log-assistant",
-            "fields-alerts",
-            "fields-log-anomalies",
-            "fields-log-sharing",
-            "fields-log-classes",
-            "fields-ai",
-            "fields-log-knowledge",
-            "fields-log-analyses",
-            "fields-log-context",
-            "fields-log-export",
-            "fields-loki",
-            "fields-replay",
-            "fields-benchmarks",
-            "fields-jobs",
-            "fields-trace",
-            "fields-api-metrics",
-            "fields-search");
+    private static final List<String> FILES = List.of("fields");
     private static final String EVERYWHERE = "*";
     private static final String ANY = "any";
 
