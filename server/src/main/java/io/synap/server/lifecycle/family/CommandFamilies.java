@@ -27,7 +27,7 @@ import io.synap.server.lifecycle.extension.AnalysisProgressSource;
 import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import io.synap.server.lifecycle.extension.LogTailSource;
 import io.synap.server.lifecycle.extension.WindowSubscriptionSource;
-import io.synap.server.transport.http.ExtensionRoutes;
+import io.synap.server.lifecycle.extension.ExtensionRoutes;
 import io.synap.server.transport.http.HttpRoutes;
 import io.synap.server.transport.http.endpoint.CommandEnvelopeRoutes;
 import io.synap.server.transport.http.endpoint.PerformanceRoutes;

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.lifecycle.extension.ExtensionRoutes;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;

@@ -1,5 +1,10 @@
-package io.synap.server.transport.http;
+package io.synap.server.lifecycle.extension;
 
+import io.synap.server.transport.http.HttpLeaderForwarder;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.ResponseBodyStream;
+import io.synap.server.transport.http.RestCommandCall;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
@@ -9,7 +14,6 @@ import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import io.synap.server.transport.http.header.QueryString;
 import io.synap.server.transport.http.header.TrustedProxies;
 import java.io.ByteArrayInputStream;
