@@ -6,7 +6,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,13 +134,6 @@ public final class CommandSpec {
         return copy(spec -> spec.named = true);
     }
 
-    /** LEGACY */
-    public CommandSpec of(ResourceKind resource, String... arguments) {
-        return of(
-                resource,
-                Stream.of(arguments).map(each -> Field.string(each, "")).toArray(Field[]::new));
-    }
-
     public CommandSpec with(CommandTrait first, CommandTrait... more) {
         Set<CommandTrait> all = EnumSet.of(first, more);
         all.addAll(traits);
@@ -183,16 +175,6 @@ public final class CommandSpec {
             all.add(new Name(resource, argument));
         }
         return copy(spec -> spec.names = List.copyOf(all));
-    }
-
-    /** The fields of its JSON payload beside the names, as {@link FieldSchema#of} reads them. */
-    public CommandSpec takes(String fields) {
-        return takes(FieldSchema.of(fields));
-    }
-
-    /** The fields of its JSON result, if that is an object. */
-    public CommandSpec answers(String fields) {
-        return answers(FieldSchema.of(fields));
     }
 
     public CommandSpec retried(RetrySafety when) {

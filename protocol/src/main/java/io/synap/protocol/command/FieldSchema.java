@@ -8,15 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The fields of a JSON object or a query string, for validation and documentation. Immutable. */
 public final class FieldSchema implements FieldSource, JsonType {
     public static final FieldSchema NONE = of();
-
-    /** LEGACY */
-    public static final String FILTERS = " *__*";
 
     /** The undeclared names that a schema accepts. Each constant includes those before it. */
     private enum Undeclared {
@@ -46,20 +42,6 @@ public final class FieldSchema implements FieldSource, JsonType {
     /** The fields of all parts. Of those with the same name, the first counts. */
     public static FieldSchema of(FieldSource... parts) {
         return parts.length == 1 && parts[0] instanceof FieldSchema only ? only : type("", parts);
-    }
-
-    /** LEGACY: fields as "name:type" or "name?:type". */
-    public static FieldSchema of(String text) {
-        if (text.contains(FILTERS)) {
-            return of(text.replace(FILTERS, "")).withFilters();
-        }
-        return text.isEmpty()
-                ? NONE
-                : of(Stream.of(text.split(" ", -1))
-                        .map(each -> each.split(":", 2))
-                        .map(each -> new Field(
-                                each[0].replace("?", ""), new JsonType.Scalar(each[1]), "", !each[0].endsWith("?")))
-                        .toArray(Field[]::new));
     }
 
     /** An object type with a name in the OpenAPI document. */

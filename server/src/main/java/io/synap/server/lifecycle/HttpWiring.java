@@ -190,11 +190,12 @@ final class HttpWiring implements ServerAdmin {
         McpSettings tools = new McpSettings(
                 config.logs().enabled(), logs.links().publicUrl(), logs.redaction(), () -> McpLogTools.CATALOGUE);
         McpLongPollRegistry waits = new McpLongPollRegistry();
-OpenApiRoutes openApi = new OpenApiRoutes(ServerVersion.current());
+        OpenApiRoutes openApi = new OpenApiRoutes(ServerVersion.current());
         return List.of(
                 loop -> new SseRoutes(loop, events, sseMetrics),
                 loop -> new McpRoutes(loop, ServerVersion.current(), tools, mcpMetrics, waits),
-                loop -> new WebSocketEndpoint(loop, sockets, buffers, webSocketMetrics.newCounters()), _ -> openApi);
+                loop -> new WebSocketEndpoint(loop, sockets, buffers, webSocketMetrics.newCounters()),
+                _ -> openApi);
     }
 
     private long stallMillis() {

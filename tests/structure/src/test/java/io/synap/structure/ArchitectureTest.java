@@ -228,6 +228,18 @@ final class ArchitectureTest {
     }
 
     @Test
+    void theCoreDependsOnNoFamily() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.synap.server.core..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.synap.server.data..", "io.synap.server.lifecycle..")
+                .because("lifecycle has the one list of features")
+                .check(CLASSES);
+    }
+
+    @Test
     void theCoreAndTheClusterDependOnNoTransport() {
         noClasses()
                 .that()

@@ -1,5 +1,6 @@
 package io.synap.server.core.admin;
 
+import io.synap.server.core.dispatch.DurabilityRequirement;
 import static io.synap.protocol.command.CommonFields.MESSAGE;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
@@ -76,17 +77,7 @@ public final class AdminFields {
                                     + " executed once."),
                     integer("number", "The number of the request in the session, from 1."),
                     integer("answered_below", "The client has the responses to all lower numbers."),
-                    string(
-                                    "durability",
-                                    "With fsync the response waits until the write is on disk. Also the header"
-                                            + " X-Synap-Durability.")
-                            .oneOf("default", "fsync"),
-                    integer(
-                                    "replicas",
-                                    "The response waits until so many replicas have the write. With fewer it is the"
-                                        + " error DURABILITY_UNKNOWN, although the write has happened. Also the header"
-                                        + " X-Synap-Replicas.")
-                            .range(0, 32),
+                    DurabilityRequirement.DISK, DurabilityRequirement.REPLICAS,
                     integer("replicas_timeout_ms", "How long the response waits for replicas.")));
     static final FieldSchema OPERATION_RESULT = FieldSchema.of(
             SUCCESS,

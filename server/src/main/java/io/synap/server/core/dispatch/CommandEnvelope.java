@@ -105,7 +105,7 @@ public final class CommandEnvelope {
     /** Adds how many replicas have the writes to a complete answer. */
     public static void addReplicaAcks(JsonResultEncoder out, int count) {
         out.truncate(out.size() - 1);
-        out.name(DurabilityRequirement.REPLICAS).number(count).endObject();
+        out.name(DurabilityRequirement.REPLICAS.name()).number(count).endObject();
     }
 
     /** Adds the envelope to a large result. */

@@ -1,5 +1,6 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.protocol.command.Field;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import java.util.Set;
@@ -16,15 +17,25 @@ public record DurabilityRequirement(boolean onDisk, int replicas, long timeoutMi
     /** What the server's configuration says. */
     public static final DurabilityRequirement DEFAULT = new DurabilityRequirement(false, 0, 0);
 
-    /** The parameters of requests, and the fields of envelopes. */
-    public static final String DISK = "durability";
-
-    public static final String REPLICAS = "replicas";
-    public static final String TIMEOUT = "replicas_timeout_ms";
-    public static final Set<String> NAMES = Set.of(DISK, REPLICAS, TIMEOUT);
-
-    /** A server has at most so many. */
+    /** A server has at most so many replicas. */
     public static final int REPLICAS_MAX = 32;
+
+    /** The parameters of requests, and the fields of envelopes. */
+    public static final Field DISK = Field.string(
+                    "durability",
+                    "With fsync the response waits until the write is on disk. Also the header X-Synap-Durability.")
+            .oneOf("default", "fsync");
+
+    public static final Field REPLICAS = Field.integer(
+                    "replicas",
+                    "The response waits until so many replicas have the write. With fewer it is the error"
+                            + " DURABILITY_UNKNOWN, although the write has happened. Also the header X-Synap-Replicas.")
+            .range(0, REPLICAS_MAX);
+    public static final Field TIMEOUT = Field.integer(
+                    "replicas_timeout_ms",
+                    "How long the response waits for replicas. Also the header X-Synap-Replicas-Timeout-Ms.")
+            .atLeast(1);
+    public static final Set<String> NAMES = Set.of(DISK.name(), REPLICAS.name(), TIMEOUT.name());
 
     public static final long TIMEOUT_MILLIS = 1_000;
 

@@ -44,18 +44,6 @@ public record SubscriptionRoute(
         return new SubscriptionRoute(transport, command, otherTemplate, otherQuery, about, ApiDialect.SHORT, source);
     }
 
-    /** LEGACY */
-    public static SubscriptionRoute webSocket(
-            String command, String template, String query, String about, SubscriptionSource source) {
-        return webSocket(command, template, FieldSchema.of(query), about, source);
-    }
-
-    /** LEGACY */
-    public static SubscriptionRoute events(
-            String command, String template, String query, String about, SubscriptionSource source) {
-        return events(command, template, FieldSchema.of(query), about, source);
-    }
-
     public Route route() {
         return Route.get(template).about(about).inDialect(dialect).query(query);
     }

@@ -12,11 +12,11 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.ShardNotServedException;
-import io.synap.server.core.notify.KeyspaceEventType;
-import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

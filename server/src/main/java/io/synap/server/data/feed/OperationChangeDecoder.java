@@ -13,8 +13,8 @@ import io.synap.protocol.operation.QueueCodec;
 import io.synap.replication.history.HistoryId;
 import io.synap.replication.log.OperationLogTailer;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.data.feed.ChangeFeedEntry.Detail;
 import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.data.feed.ChangeFeedEntry.Detail;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -10,11 +10,11 @@ import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJson;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.header.ContentTypes;
 import io.synap.server.transport.http.header.EntityTags;
 import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.HttpRoutes;
-import io.synap.server.transport.http.HttpServerExchange;
 
 /**
  * GET, PUT and DELETE of a value, as JSON or as bytes. The entity tag is the value's version. Confined to one event loop.

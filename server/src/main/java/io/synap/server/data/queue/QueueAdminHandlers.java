@@ -1,12 +1,12 @@
 package io.synap.server.data.queue;
 
-import io.synap.server.core.command.InternalQueues;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;

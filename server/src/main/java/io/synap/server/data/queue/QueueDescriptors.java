@@ -273,7 +273,8 @@ public final class QueueDescriptors {
             read("messages", "Lists the messages of a queue without receiving them.")
                     .takes(optional(PREVIEW), PAGING)
                     .answers(DATA, PAGE_METADATA)
-                    .at(get("/api/v1/queues/{queue}/messages").about("Lists messages without receiving them, the oldest first.")),
+                    .at(get("/api/v1/queues/{queue}/messages")
+                            .about("Lists messages without receiving them, the oldest first.")),
             read("len", "Returns the number of messages that are not done.")
                     .answers(DEPTH)
                     .redis("QLEN", 2, KeySpec.ONE, FAST),
@@ -318,7 +319,8 @@ public final class QueueDescriptors {
                     .takes(DEAD_LETTER_FILTER, optional(PREVIEW), PAGING)
                     .answers(DATA, PAGE_METADATA)
                     .redis("QDEAD", -2, KeySpec.ONE)
-                    .at(get("/api/v1/queues/{queue}/dead-letters").about("Lists the dead letters of a queue, the oldest first.")),
+                    .at(get("/api/v1/queues/{queue}/dead-letters")
+                            .about("Lists the dead letters of a queue, the oldest first.")),
             read("deadget", "Returns a dead letter with its history.")
                     .takes(MESSAGE_ID, optional(TYPE))
                     .answers(STORED_MESSAGE)

@@ -1,6 +1,5 @@
 package io.synap.server.data.queue;
 
-import io.synap.server.core.command.InternalQueues;
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
@@ -20,6 +19,7 @@ import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.InternalRoomRegistry;

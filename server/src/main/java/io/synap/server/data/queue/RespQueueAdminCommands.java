@@ -1,9 +1,9 @@
 package io.synap.server.data.queue;
 
-import io.synap.server.core.command.InternalQueues;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.server.core.command.InternalQueues;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespValueWriter;

@@ -1,6 +1,5 @@
 package io.synap.server.data.stream;
 
-import static io.synap.protocol.operation.SharedGroupOperation.Config.MILLIS_MAX;
 import static io.synap.protocol.command.CommonFields.CREATED_AT;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -11,6 +10,7 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.operation.SharedGroupOperation.Config.MILLIS_MAX;
 import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS;
 import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS_MAX;
 import static io.synap.server.core.command.DeliveryFields.DEATH_REASON;

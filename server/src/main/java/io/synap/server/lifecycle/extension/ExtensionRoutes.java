@@ -1,10 +1,5 @@
 package io.synap.server.lifecycle.extension;
 
-import io.synap.server.transport.http.HttpLeaderForwarder;
-import io.synap.server.transport.http.HttpRoutes;
-import io.synap.server.transport.http.HttpServerExchange;
-import io.synap.server.transport.http.ResponseBodyStream;
-import io.synap.server.transport.http.RestCommandCall;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
@@ -14,8 +9,11 @@ import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.ResponseBodyStream;
+import io.synap.server.transport.http.RestCommandCall;
 import io.synap.server.transport.http.header.QueryString;
-import io.synap.server.transport.http.header.TrustedProxies;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +22,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** The routes that the commands of extensions declare. Confined to one event loop. */
 public final class ExtensionRoutes {
@@ -83,40 +80,33 @@ public final class ExtensionRoutes {
             exchange.path(i, part);
             arguments.put(variables.get(i), new String(part.toArray(), StandardCharsets.UTF_8));
         }
+        RestCommandCall call = new RestCommandCall(exchange, 0);
         calls.execute(
                 command,
-                new RestCommandCall(exchange, 0),
+                call,
                 arguments,
-                new ExtensionDispatcher.Content(headers(exchange), () -> body(exchange)),
+                new ExtensionDispatcher.Content(headers(exchange, call.serverUrl()), () -> body(exchange, call)),
                 reply -> encode(command, reply, exchange),
                 answer -> answer.put(exchange));
     }
 
-    private static InputStream body(HttpServerExchange exchange) {
+    private static InputStream body(HttpServerExchange exchange, RestCommandCall call) {
         if (exchange.takes(Route.Body.STREAM)) {
-            return exchange.body.stream();
+            return call.bodyStream();
         }
         return exchange.takes(Route.Body.BYTES) ? new WholeBody(exchange.body()) : InputStream.nullInputStream();
     }
 
-    private static Map<String, String> headers(HttpServerExchange exchange) {
+    private static Map<String, String> headers(HttpServerExchange exchange, String serverUrl) {
         Map<String, String> headers = new HashMap<>();
         exchange.request()
                 .headers()
                 .forEach((name, value) ->
                         headers.merge(name.toLowerCase(Locale.ROOT), value, (first, next) -> first + ", " + next));
         headers.keySet().removeAll(CREDENTIALS);
-        headers.put(ExtensionRequest.ORIGIN, origin(exchange));
+        headers.put(ExtensionRequest.ORIGIN, serverUrl);
         headers.put(ExtensionRequest.METHOD, exchange.request().method().name());
         return headers;
-    }
-
-    /** As the client has named the server; empty if it has not. */
-    static String origin(HttpServerExchange exchange) {
-        TrustedProxies.Sender sender = exchange.connection.sender();
-        Object host =
-                sender == null || sender.host() == null ? exchange.request().authority() : sender.host();
-        return host == null ? "" : HttpLeaderForwarder.scheme(exchange) + "://" + host;
     }
 
     /** On the thread of the handler. */

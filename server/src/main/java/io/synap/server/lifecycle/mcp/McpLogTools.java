@@ -1,5 +1,9 @@
 package io.synap.server.lifecycle.mcp;
 
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.server.transport.mcp.McpTool.Hint.IDEMPOTENT;
 import static io.synap.server.transport.mcp.McpTool.Hint.OPEN_WORLD;
 
@@ -39,8 +43,9 @@ public final class McpLogTools {
                     "logs.context",
                     "Start here to learn what is wrong: the worst problems, anomalies, correlations and bottlenecks of"
                             + " a completed analysis.")
-            .takes("analysis?:string", "From log_analyze. By default the latest one, which can be old.")
-            .takes("cursor?:string", CURSOR)
+            .takes(string("analysis", "From log_analyze. By default the latest one, which can be old.")
+                    .optional())
+            .takes(string("cursor", CURSOR).optional())
             .showing(McpLogPresenters::context);
     private static final McpTool PATTERNS = paged(
             project(
@@ -48,27 +53,27 @@ public final class McpLogTools {
                             "logs.list_patterns",
                             "Lists the patterns of a project with their counts over all time. A pattern is a kind of"
                                     + " message, with <*> for its variable parts.")
-                    .takes("search?:string", "Words that the template contains.")
-                    .takes("level?:string", "The least severe level.", LEVELS)
-                    .takes(
-                            "order_by?:string",
-                            "The greatest first. By default count.",
-                            "count",
-                            "first_seen_ms",
-                            "last_seen_ms")
+                    .takes(string("search", "Words that the template contains.").optional())
+                    .takes(string("level", "The least severe level.")
+                            .oneOf(LEVELS)
+                            .optional())
+                    .takes(string("order_by", "The greatest first. By default count.")
+                            .oneOf("count", "first_seen_ms", "last_seen_ms")
+                            .optional())
                     .sending((payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
             McpLogPresenters::patterns);
     private static final McpTool TICKETS = paged(
             project("ticket_list", "logs.list_tickets", "Lists the tickets of a log project, the newest first.")
-                    .takes("status?:string", "Only these.", STATUSES)
-                    .takes("search?:string", "Words of the title or the description, or the id of a pattern."),
+                    .takes(string("status", "Only these.").oneOf(STATUSES).optional())
+                    .takes(string("search", "Words of the title or the description, or the id of a pattern.")
+                            .optional()),
             McpLogPresenters::tickets);
     private static final McpTool TICKET = whole(
             project(
                             "ticket_get",
                             "logs.get_ticket",
                             "Returns a ticket with the evidence from the time of its creation.")
-                    .takes("id:string", "From ticket_list."),
+                    .takes(string("id", "From ticket_list.")),
             McpLogPresenters::ticket);
 
     public static final List<McpTool> ALL = List.of(
@@ -84,9 +89,11 @@ public final class McpLogTools {
             TICKETS,
             TICKET,
             project("ticket_update", "logs.update_ticket", "Changes the status or the severity of a ticket.")
-                    .takes("id:string", "From ticket_list.")
-                    .takes("status?:string", "How far it is.", STATUSES)
-                    .takes("severity?:string", "How urgent it is.", SEVERITIES)
+                    .takes(string("id", "From ticket_list."))
+                    .takes(string("status", "How far it is.").oneOf(STATUSES).optional())
+                    .takes(string("severity", "How urgent it is.")
+                            .oneOf(SEVERITIES)
+                            .optional())
                     .hinting(IDEMPOTENT)
                     .showing(McpLogPresenters::changedTicket));
 
@@ -118,18 +125,20 @@ public final class McpLogTools {
                         "log_search",
                         "logs.search",
                         "Finds log records, the newest first. The tier full has stack traces and attributes.")
-                .takes(
-                        "q?:string",
-                        "Words that must all occur, \"a phrase\", prefix*, OR, NOT. Quote text that has a colon.")
-                .takes(
-                        "mode?:string",
-                        "With meaning, q is a question in plain words. By default text.",
-                        "text",
-                        "meaning")
-                .takes("level?:string", "The least severe level.", LEVELS)
-                .takes("pattern_id?:string", "Only records of this pattern.")
-                .takes("trace_id?:string", "Only records of this trace.")
-                .takes("order?:string", "With asc, the oldest first.", "asc", "desc");
+                .takes(string(
+                                "q",
+                                "Words that must all occur, \"a phrase\", prefix*, OR, NOT. Quote text that has a"
+                                        + " colon.")
+                        .optional())
+                .takes(string("mode", "With meaning, q is a question in plain words. By default text.")
+                        .oneOf("text", "meaning")
+                        .optional())
+                .takes(string("level", "The least severe level.").oneOf(LEVELS).optional())
+                .takes(string("pattern_id", "Only records of this pattern.").optional())
+                .takes(string("trace_id", "Only records of this trace.").optional())
+                .takes(string("order", "With asc, the oldest first.")
+                        .oneOf("asc", "desc")
+                        .optional());
         return paged(selecting(tool).sending((payload, _) -> payload.put("count", true)), McpLogPresenters::records);
     }
 
@@ -139,15 +148,15 @@ public final class McpLogTools {
                         "logs.explain",
                         "Explains a pattern or an error message: what happened, the likely cause, and what to check."
                                 + " Without either, it explains an analysis.")
-                .takes("pattern_id?:string", "From another log tool.")
-                .takes("text?:string", "An error message.")
-                .takes("analysis?:string", "From log_analyze.")
-                .takes(
-                        "ai?:string",
-                        "With auto, the project's AI provider answers, which costs money. By default off: rules"
-                                + " answer.",
-                        "off",
-                        "auto")
+                .takes(string("pattern_id", "From another log tool.").optional())
+                .takes(string("text", "An error message.").optional())
+                .takes(string("analysis", "From log_analyze.").optional())
+                .takes(string(
+                                "ai",
+                                "With auto, the project's AI provider answers, which costs money. By default off: rules"
+                                        + " answer.")
+                        .oneOf("off", "auto")
+                        .optional())
                 .sending((payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
                 .hinting(OPEN_WORLD);
         return whole(tool, McpLogPresenters::explanation);
@@ -159,8 +168,10 @@ public final class McpLogTools {
                         "logs.find_error_correlations",
                         "Finds the patterns that come before or after errors more often than by chance. Use it to look"
                                 + " for a cause; it proves none.")
-                .takes("lag_ms?:integer", "The longest time between the two.")
-                .takes("by?:string", "What is compared. By default pattern.", "pattern", "source");
+                .takes(integer("lag_ms", "The longest time between the two.").optional())
+                .takes(string("by", "What is compared. By default pattern.")
+                        .oneOf("pattern", "source")
+                        .optional());
         return whole(selecting(tool), McpLogPresenters::correlations);
     }
 
@@ -170,8 +181,8 @@ public final class McpLogTools {
                         "logs.knowledge.suggest",
                         "Finds causes and solutions that people have written down for a pattern or an error, the best"
                                 + " first. Give pattern_id or text.")
-                .takes("pattern_id?:string", "From another log tool.")
-                .takes("text?:string", "An error message or a question.")
+                .takes(string("pattern_id", "From another log tool.").optional())
+                .takes(string("text", "An error message or a question.").optional())
                 .sending((payload, _) -> payload.put("limit", KnowledgeSuggester.LIMIT_MAX));
         return whole(tool, McpLogPresenters::suggestions);
     }
@@ -182,30 +193,37 @@ public final class McpLogTools {
                         "logs.create_ticket",
                         "Creates a ticket for people, with a copy of the evidence. The same call again returns the same"
                                 + " ticket.")
-                .takes("title:string", "The problem in one line, at most 200 characters.")
-                .takes("description?:string", "What is wrong and what to do, at most 4000 characters.")
-                .takes("severity?:string", "By default medium.", SEVERITIES)
-                .takes("analysis?:string", "The id of the analysis that shows it.")
-                .takes("patterns?:array", "The ids of up to 10 patterns that show it.")
+                .takes(string("title", "The problem in one line, at most 200 characters."))
+                .takes(string("description", "What is wrong and what to do, at most 4000 characters.")
+                        .optional())
+                .takes(string("severity", "By default medium.")
+                        .oneOf(SEVERITIES)
+                        .optional())
+                .takes(string("analysis", "The id of the analysis that shows it.")
+                        .optional())
+                .takes(array("patterns", STRING, "The ids of up to 10 patterns that show it.")
+                        .optional())
                 .hinting(IDEMPOTENT)
                 .showing(McpLogPresenters::changedTicket);
     }
 
     private static McpTool project(String name, String command, String description) {
         return McpTool.of(name, command, description)
-                .takes("project:string", "From log_project_list.")
+                .takes(string("project", "From log_project_list."))
                 .sending(McpLogTools::translate);
     }
 
     private static McpTool selecting(McpTool tool) {
-        return tool.takes("from?:string", "A time such as 2026-01-31T12:00:00Z, or now-2h. By default all time.")
-                .takes("to?:string", "The end, in the same form.")
-                .takes("source?:string", "The id of a source or file, as records have it. Not its name.");
+        return tool.takes(string("from", "A time such as 2026-01-31T12:00:00Z, or now-2h. By default all time.")
+                        .optional())
+                .takes(string("to", "The end, in the same form.").optional())
+                .takes(string("source", "The id of a source or file, as records have it. Not its name.")
+                        .optional());
     }
 
     /** For a list with cursors of its own. */
     private static McpTool paged(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
-        return tool.takes("cursor?:string", CURSOR)
+        return tool.takes(string("cursor", CURSOR).optional())
                 .sending((payload, input) ->
                         payload.put("limit", input.tier().rowsMax()).put(ExtensionFields.ROW_CURSORS.name(), true))
                 .showing(show);
@@ -213,7 +231,7 @@ public final class McpLogTools {
 
     /** For a command that gives its whole result at each call. */
     private static McpTool whole(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
-        return tool.takes("cursor?:string", CURSOR)
+        return tool.takes(string("cursor", CURSOR).optional())
                 .sending((payload, _) -> payload.remove("cursor"))
                 .showing(show);
     }

@@ -1,11 +1,11 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.http.HttpMethod;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

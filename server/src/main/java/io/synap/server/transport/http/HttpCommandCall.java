@@ -5,6 +5,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.transport.http.header.TrustedProxies;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -94,5 +95,13 @@ public abstract class HttpCommandCall implements CommandCall {
     @Override
     public final void missed() {
         exchange.missed();
+    }
+
+    /** The scheme and the host by which the client has reached the server, for links; empty if it has named none. */
+    public final String serverUrl() {
+        TrustedProxies.Sender sender = exchange.connection.sender();
+        Object host =
+                sender == null || sender.host() == null ? exchange.request().authority() : sender.host();
+        return host == null ? "" : HttpLeaderForwarder.scheme(exchange) + "://" + host;
     }
 }

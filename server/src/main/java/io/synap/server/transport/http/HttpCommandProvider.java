@@ -2,7 +2,6 @@ package io.synap.server.transport.http;
 
 import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.core.admin.HttpConnectionRegistry;
-import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
@@ -19,8 +18,6 @@ public interface HttpCommandProvider {
     CommandLimits limits();
 
     HttpConnectionRegistry clients();
-
-    
 
     /** Registers the handlers of all commands on an event loop, and returns their routes. */
     HttpRoutes routes(CommandExecutor loop, CommandMetricsRecorder metrics);

@@ -1,6 +1,5 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.TrustedProxies;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.synap.protocol.error.SynapException;
@@ -8,6 +7,7 @@ import io.synap.server.core.admin.ClientListEntry;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpConnection;

@@ -1,7 +1,5 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.header.TrustedProxies;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.command.Route;
@@ -14,6 +12,8 @@ import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;

@@ -1,10 +1,7 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.ContentTypes;
-import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.header.OriginGuard;
-import io.synap.server.transport.http.header.QueryString;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -20,6 +17,10 @@ import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.QueryString;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -324,8 +325,8 @@ final class HttpRequestDispatcher {
     }
 
     /** A header counts more than the query. */
-    private static QueryString withHeader(QueryString query, String name, @Nullable String header) {
-        return header == null ? query : query.with(name, header);
+    private static QueryString withHeader(QueryString query, Field field, @Nullable String header) {
+        return header == null ? query : query.with(field.name(), header);
     }
 
     private void answerUnrouted(HttpServerExchange exchange, HttpMethod method) {

@@ -71,7 +71,7 @@ public final class HttpRoute {
         return new HttpRoute(spec, both, handler, gate, new Alternative(second, condition));
     }
 
-    Route declared() {
+    public Route declared() {
         return declared;
     }
 

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Binds the routes that the commands declare to their handlers. Confined to one event loop. */
@@ -30,7 +29,7 @@ public final class HttpRoutes {
         return this;
     }
 
-    /** Adds routes that are bound already. */
+    /** Adds routes that no command declares. */
     public void addAll(List<HttpRoute> routes) {
         bound.addAll(routes);
     }
@@ -42,13 +41,11 @@ public final class HttpRoutes {
     /** All routes, with their aliases. */
     public List<HttpRoute> all() {
         List<HttpRoute> all = new ArrayList<>(bound);
-        Set<Route> done = bound.stream().map(HttpRoute::declared).collect(Collectors.toSet());
+
         List<HttpRoute> aliases = new ArrayList<>();
         for (CommandSpec command : CommandCatalogue.ALL) {
             for (Route route : command.routes()) {
-                if (done.contains(route)) {
-                    continue;
-                }
+
                 RouteHandler own = handlers.get(route);
                 all.add(new HttpRoute(
                         command, route, own == null ? RouteHandler.to(commands.handler(command, route)) : own));

@@ -1,9 +1,5 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.RequestHeaderReader;
-import io.synap.server.transport.http.header.ContentTypes;
-import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.header.QueryString;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
@@ -24,6 +20,10 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.QueryString;
+import io.synap.server.transport.http.header.RequestHeaderReader;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -139,7 +139,7 @@ public final class HttpServerExchange extends PendingReply {
 
     /** The value of a header. The values of a repeated header are joined by commas. */
     public @Nullable String header(CharSequence name) {
-return RequestHeaderReader.joined(request, name);
+        return RequestHeaderReader.joined(request, name);
     }
 
     /** The IP address of the client. Behind a trusted proxy it is the one that the proxy names. */
@@ -200,15 +200,15 @@ return RequestHeaderReader.joined(request, name);
      * @throws SynapException INVALID_ARGUMENT if the user id is invalid
      */
     public OperationRequester requester() {
-return RequestHeaderReader.requester(request);
+        return RequestHeaderReader.requester(request);
     }
 
     @Override
     protected @Nullable String sentTraceparent() {
-return RequestHeaderReader.traceparent(request);
+        return RequestHeaderReader.traceparent(request);
     }
 
-    HttpRoute route() {
+    public HttpRoute route() {
         return found().route();
     }
 

@@ -1,9 +1,9 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeJsonWriter;
 import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerResponse;

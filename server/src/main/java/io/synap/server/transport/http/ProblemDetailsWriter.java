@@ -1,11 +1,11 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.extension.Extension;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.transport.http.header.HeaderNames;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 

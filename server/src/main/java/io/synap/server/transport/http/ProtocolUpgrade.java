@@ -1,6 +1,5 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.HeaderNames;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -11,6 +10,7 @@ import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,12 +1,12 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.HeaderNames;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.value.JsonHeapEstimate;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.HttpServerRequest;

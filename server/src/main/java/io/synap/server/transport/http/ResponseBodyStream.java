@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The body of a reply, for one thread that writes it while it is sent. That thread waits while the client is behind. The head is
  * sent with the first piece, so an earlier failure can still become an error reply. The {@link HttpResponseWriter} ends the response.
  */
-final class ResponseBodyStream extends OutputStream {
+public final class ResponseBodyStream extends OutputStream {
     private static final int PIECE_BYTES = 64 * 1024;
     private static final int UNSENT_PIECES_MAX = 8;
 
@@ -36,7 +36,7 @@ final class ResponseBodyStream extends OutputStream {
     private volatile @Nullable SynapException failure;
 
     /** @param head sets the status and the headers, on the event loop */
-    ResponseBodyStream(HttpServerExchange exchange, Runnable head, BooleanSupplier isContended) {
+    public ResponseBodyStream(HttpServerExchange exchange, Runnable head, BooleanSupplier isContended) {
         this.isContended = isContended;
         this.exchange = exchange;
         this.head = head;
@@ -50,7 +50,7 @@ final class ResponseBodyStream extends OutputStream {
      *
      * @throws SynapException if the client has left or stalls, whatever the writer has made of that
      */
-    byte[] fill(ExtensionReply.Writer writer) {
+    public byte[] fill(ExtensionReply.Writer writer) {
         try {
             writer.write(this);
         } catch (IOException failed) {

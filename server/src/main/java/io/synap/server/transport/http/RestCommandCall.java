@@ -10,6 +10,7 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.RequestParameters;
+import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -82,5 +83,10 @@ public final class RestCommandCall extends HttpCommandCall {
     public void absent(String message) {
         exchange.missed();
         out().beginObject().name("error").text(message).endObject();
+    }
+
+    /** The body of a route that reads it while it arrives. */
+    public InputStream bodyStream() {
+        return exchange.body.stream();
     }
 }

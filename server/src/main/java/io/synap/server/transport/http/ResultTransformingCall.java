@@ -1,6 +1,5 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.lifecycle.extension.ExtensionRoutes;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -46,11 +45,6 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
     /** The result and every error of the exchange pass this call from here on. */
     protected final void answerExchange() {
         exchange.rewritten = this;
-    }
-
-    /** The scheme and the host by which the client has reached the server, for links. */
-    protected final String serverUrl() {
-        return ExtensionRoutes.origin(exchange);
     }
 
     final void fail(ErrorCode code, String detail) {

@@ -1,11 +1,11 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.WebSocket;

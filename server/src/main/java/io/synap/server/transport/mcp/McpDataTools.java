@@ -1,5 +1,11 @@
 package io.synap.server.transport.mcp;
 
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.server.transport.mcp.McpTool.Hint.DESTRUCTIVE;
 import static io.synap.server.transport.mcp.McpTool.Hint.IDEMPOTENT;
 
@@ -19,7 +25,7 @@ final class McpDataTools {
 
     private static final McpTool KEY_GET = key(
                     "key_get", "kv.get", "Returns the value and the version of a key. A long value comes in parts.")
-            .takes("offset?:integer", OFFSET)
+            .takes(integer("offset", OFFSET).optional())
             .sending((payload, _) -> payload.put("version", true))
             .showing(McpDataPresenters::key);
 
@@ -33,12 +39,13 @@ final class McpDataTools {
                                     "stream.read",
                                     "Returns a page of a room's events and removes none. Long data is cut;"
                                             + " room_get_event returns all of it.")
-                            .takes(
-                                    "from?:string",
-                                    "first, last, an offset such as next_from, or a time such as 2026-01-31T12:00:00Z.")
-                            .takes(
-                                    "reverse?:boolean",
-                                    "Reads from newer to older events, by default from the last one."),
+                            .takes(string(
+                                            "from",
+                                            "first, last, an offset such as next_from, or a time such as"
+                                                    + " 2026-01-31T12:00:00Z.")
+                                    .optional())
+                            .takes(flag("reverse", "Reads from newer to older events, by default from the last one.")
+                                    .optional()),
                     1)
             .showing(McpDataPresenters::events);
 
@@ -57,7 +64,8 @@ final class McpDataTools {
         return List.of(
                 paged(
                                 McpTool.of("key_list", "kv.scan", "Lists the names of keys, in no particular order.")
-                                        .takes("pattern?:string", "A glob pattern such as user:*."),
+                                        .takes(string("pattern", "A glob pattern such as user:*.")
+                                                .optional()),
                                 2)
                         .showing((result, input) ->
                                 McpDataPresenters.list("keys", result.path("keys"), result.path("cursor"), input)),
@@ -67,15 +75,19 @@ final class McpDataTools {
                                 "kv.set",
                                 "Sets a key, and replaces its value and its expiry if it exists. The result's written"
                                         + " is false if nx has found the key.")
-                        .takes("value?:any", TEXT)
-                        .takes("value_base64?:string", BYTES)
-                        .takes("ttl?:integer", "Seconds until the key expires. By default it never does.")
-                        .takes("nx?:boolean", "Sets the key only if it does not exist.")
-                        .takes("if_version?:integer", "Sets the key only if it has this version, from key_get.")
+                        .takes(any("value", TEXT).optional())
+                        .takes(string("value_base64", BYTES).optional())
+                        .takes(integer("ttl", "Seconds until the key expires. By default it never does.")
+                                .optional())
+                        .takes(flag("nx", "Sets the key only if it does not exist.")
+                                .optional())
+                        .takes(integer("if_version", "Sets the key only if it has this version, from key_get.")
+                                .optional())
                         .sending((payload, _) -> dropUnused(payload, "value", "value_base64"))
                         .hinting(DESTRUCTIVE, IDEMPOTENT),
                 key("key_delete", "kv.del", "Removes a key.")
-                        .takes("if_version?:integer", "Removes the key only if it has this version, from key_get.")
+                        .takes(integer("if_version", "Removes the key only if it has this version, from key_get.")
+                                .optional())
                         .hinting(DESTRUCTIVE, IDEMPOTENT));
     }
 
@@ -100,15 +112,18 @@ final class McpDataTools {
                                 "queue_get_message",
                                 "queue.peek",
                                 "Returns one message without receiving it. A long payload comes in parts.")
-                        .takes("message_id:string", "From queue_messages or queue_receive.")
-                        .takes("offset?:integer", OFFSET)
+                        .takes(string("message_id", "From queue_messages or queue_receive."))
+                        .takes(integer("offset", OFFSET).optional())
                         .showing((result, input) -> McpDataPresenters.value(result, "payload", input, REPEAT)),
                 queue("queue_publish", "queue.publish", "Adds a message to a queue.")
-                        .takes("payload?:any", TEXT)
-                        .takes("payload_base64?:string", BYTES)
-                        .takes("priority?:integer", "From 0 to 9. A higher one is delivered first.")
-                        .takes("delay_ms?:integer", "Milliseconds until the message can be received.")
-                        .takes("dedup_id?:string", "A second message with this id is dropped, so that a retry is safe.")
+                        .takes(any("payload", TEXT).optional())
+                        .takes(string("payload_base64", BYTES).optional())
+                        .takes(integer("priority", "From 0 to 9. A higher one is delivered first.")
+                                .optional())
+                        .takes(integer("delay_ms", "Milliseconds until the message can be received.")
+                                .optional())
+                        .takes(string("dedup_id", "A second message with this id is dropped, so that a retry is safe.")
+                                .optional())
                         .sending((payload, _) -> dropUnused(payload, "payload", "payload_base64"))
                         .sending((payload, _) -> asText(payload)));
     }
@@ -121,18 +136,20 @@ final class McpDataTools {
                                 "Receives the next message under a lease, which hides it from other consumers. Call"
                                         + " queue_ack when its work is done; otherwise it is delivered again. To only"
                                         + " look, use queue_messages.")
-                        .takes("lease_ms?:integer", "Milliseconds of the lease. By default the queue's setting.")
-                        .takes("wait_ms?:integer", "Milliseconds to wait for a message. By default 0.")
+                        .takes(integer("lease_ms", "Milliseconds of the lease. By default the queue's setting.")
+                                .optional())
+                        .takes(integer("wait_ms", "Milliseconds to wait for a message. By default 0.")
+                                .optional())
                         .sending((payload, _) -> payload.put("consumer", "mcp"))
                         .showing(McpDataPresenters::delivery),
                 queue("queue_ack", "queue.ack", "Acknowledges a received message, which removes it from the queue.")
-                        .takes("receipt:string", RECEIPT)
+                        .takes(string("receipt", RECEIPT))
                         .hinting(DESTRUCTIVE, IDEMPOTENT),
                 queue(
                                 "queue_release",
                                 "queue.nack",
                                 "Returns a received message to the queue. The delivery does not count as an attempt.")
-                        .takes("receipt:string", RECEIPT)
+                        .takes(string("receipt", RECEIPT))
                         .sending((payload, _) -> payload.put("release", true))
                         .hinting(IDEMPOTENT));
     }
@@ -144,51 +161,55 @@ final class McpDataTools {
                                                 "room_list",
                                                 "stream.rooms",
                                                 "Lists rooms, which are streams of events, with their lengths.")
-                                        .takes("prefix?:string", "The start of their names."),
+                                        .takes(string("prefix", "The start of their names.")
+                                                .optional()),
                                 1)
                         .showing((result, input) -> page("rooms", result, input)),
                 room("room_create", "stream.create", "Creates a room with the default settings.")
                         .hinting(IDEMPOTENT),
                 ROOM_READ,
                 room("room_get_event", "stream.get", "Returns one event. Long data comes in parts.")
-                        .takes("event_offset:integer", "The offset of the event in its room, from room_read.")
-                        .takes("offset?:integer", OFFSET)
+                        .takes(integer("event_offset", "The offset of the event in its room, from room_read."))
+                        .takes(integer("offset", OFFSET).optional())
                         .sending((payload, _) -> payload.set("offset", payload.remove("event_offset")))
                         .showing((result, input) -> McpDataPresenters.value(result, "data", input, REPEAT)),
                 room("room_publish", "stream.publish", "Appends an event to a room.")
-                        .takes("event:string", "The type of the event, such as order.created.")
-                        .takes("data?:object", "The data of the event.")
-                        .takes("text?:string", "Text, instead of data.")
-                        .takes("data_base64?:string", "Binary data, instead of data.")
+                        .takes(string("event", "The type of the event, such as order.created."))
+                        .takes(map("data", ANY, "The data of the event.").optional())
+                        .takes(string("text", "Text, instead of data.").optional())
+                        .takes(string("data_base64", "Binary data, instead of data.")
+                                .optional())
                         .sending((payload, _) -> dropUnused(payload, "data", "text", "data_base64"))
                         .sending((payload, _) -> textAsData(payload)));
     }
 
     private static McpTool key(String name, String command, String description) {
         return McpTool.of(name, command, description)
-                .takes("key:string", "The name of the key.")
+                .takes(string("key", "The name of the key."))
                 .showing(McpDataPresenters::outcome);
     }
 
     private static McpTool queue(String name, String command, String description) {
         return McpTool.of(name, command, description)
-                .takes("queue:string", "The name of the queue.")
+                .takes(string("queue", "The name of the queue."))
                 .showing(McpDataPresenters::outcome);
     }
 
     private static McpTool room(String name, String command, String description) {
         return McpTool.of(name, command, description)
-                .takes("room:string", "The name of the room.")
+                .takes(string("room", "The name of the room."))
                 .showing(McpDataPresenters::outcome);
     }
 
     private static McpTool paged(McpTool tool, int factor) {
-        return limited(tool, factor).takes("cursor?:string", "From the page before.");
+        return limited(tool, factor)
+                .takes(string("cursor", "From the page before.").optional());
     }
 
     /** @param factor 2 if the rows are only names, of which a tier holds more */
     private static McpTool limited(McpTool tool, int factor) {
-        return tool.takes("limit?:integer", "Most rows. The tier limits them too.")
+        return tool.takes(
+                        integer("limit", "Most rows. The tier limits them too.").optional())
                 .sending((payload, input) -> {
                     long most = (long) factor * input.tier().rowsMax();
                     payload.put("limit", Math.min(most, payload.path("limit").asLong(most)));

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
 import io.synap.server.core.command.CommandCatalogue;
 import java.util.List;
 import java.util.Set;
@@ -56,11 +57,11 @@ public record McpTool(
                 (result, input) -> fitsItself ? (ObjectNode) result : input.portion((ObjectNode) result));
     }
 
-    /** @param field {@code name:type}, or {@code name?:type} if it is optional; see {@link McpToolArgument} for the types */
-    public McpTool takes(String field, String about, String... choices) {
+    /** See {@link McpToolArgument} for the types. */
+    public McpTool takes(Field field) {
         List<McpToolArgument> all = Stream.concat(
                         arguments.stream().limit(arguments.size() - 1L),
-                        Stream.of(McpToolArgument.of(field, about, choices), McpToolArgument.TIER))
+                        Stream.of(McpToolArgument.of(field), McpToolArgument.TIER))
                 .toList();
         return new McpTool(name, command, description, all, hints, payload, presenter);
     }

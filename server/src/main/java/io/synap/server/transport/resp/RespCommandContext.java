@@ -14,7 +14,6 @@ import io.synap.protocol.resp.RespText;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.codec.ReplyPart;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;

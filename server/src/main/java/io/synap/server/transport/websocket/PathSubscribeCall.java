@@ -20,8 +20,8 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.transport.http.HttpServerExchange;
-import io.synap.server.transport.http.header.QueryString;
 import io.synap.server.transport.http.SubscriptionPrechecks;
+import io.synap.server.transport.http.header.QueryString;
 import io.vertx.core.MultiMap;
 import org.jspecify.annotations.Nullable;
 

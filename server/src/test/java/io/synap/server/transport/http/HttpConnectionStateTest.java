@@ -2,10 +2,10 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.transport.http.header.TrustedProxies;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.transport.http.HttpConnectionState.Phase;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.net.SocketAddress;
 import java.lang.reflect.Proxy;

@@ -2,9 +2,9 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.transport.http.header.QueryString;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.transport.http.header.QueryString;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -261,7 +261,7 @@ final class HttpServerFixture implements AutoCloseable {
         CommandServices services = services(node, control, feed, admin, pubSub, logs);
         logs.open(services, AuditLog.NONE, vertx, false);
         McpLongPollRegistry waits = new McpLongPollRegistry();
-OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
+        OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
         HttpApiServer.Setup setup = new HttpApiServer.Setup(
                 "127.0.0.1",
                 0,
@@ -283,7 +283,8 @@ OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
                                 new McpSettings(true, "", RedactionSettings.DEFAULT, () -> McpLogTools.CATALOGUE),
                                 new McpToolMetrics(),
                                 waits),
-                        loop -> new WebSocketEndpoint(loop, webSockets, buffers, new WebSocketMetrics().newCounters()), _ -> openApi),
+                        loop -> new WebSocketEndpoint(loop, webSockets, buffers, new WebSocketMetrics().newCounters()),
+                        _ -> openApi),
                 Math.max(events.stallMillis(), webSockets.stallMillis()));
         edge = join(HttpApiServer.start(vertx, setup));
     }

@@ -30,7 +30,8 @@ public final class TestRoutes {
     public static List<HttpRoute> all() {
         DataNode node = newNode();
         CommandExecutor loop = newLoop(node);
-        return new OpenApiRoutes("1.2.3").joinedWith(families(node, loop).routes().all(), List.of());
+        return new OpenApiRoutes("1.2.3")
+                .joinedWith(families(node, loop).routes().all(), List.of());
     }
 
     static List<SubscriptionRoute> livePaths() {

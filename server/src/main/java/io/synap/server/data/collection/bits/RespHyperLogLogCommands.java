@@ -1,7 +1,7 @@
 package io.synap.server.data.collection.bits;
 
-import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.transport.resp.RespCommandContext;
 import java.util.Arrays;
 

@@ -8,8 +8,8 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
-import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.transport.resp.RespCommandContext;
 
 /** Reads and writes the strings that the arguments of a command name, within a shard transaction. Stateless. */

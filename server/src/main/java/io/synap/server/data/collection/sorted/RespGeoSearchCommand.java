@@ -4,9 +4,9 @@ import static io.synap.protocol.operation.ValueType.SORTED_SET;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
-import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.Collections;

@@ -5,10 +5,10 @@ import static io.synap.server.data.collection.CollectionAccessor.locked;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.LargeOperationBuilder;
 import io.synap.server.data.collection.sorted.SortedSetRangeQuery.Unit;
-import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;

@@ -1,8 +1,5 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.server.transport.http.HttpCommandCall;
-import io.synap.server.transport.http.HttpRoutes;
-import io.synap.server.transport.http.HttpServerExchange;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
@@ -18,6 +15,9 @@ import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.transport.http.HttpCommandCall;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;

@@ -1,8 +1,5 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.server.transport.http.HttpRoutes;
-import io.synap.server.transport.http.HttpServerExchange;
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.core.admin.PerformanceDescriptors;
 import io.synap.server.core.admin.PerformanceFields;
 import io.synap.server.core.admin.ServerDescriptors;
@@ -11,6 +8,9 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.performance.PerformanceHtmlReport;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.header.HeaderNames;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;

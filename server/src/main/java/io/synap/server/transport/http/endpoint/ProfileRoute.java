@@ -1,10 +1,10 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.core.admin.AdminFields;
 import io.synap.server.core.profile.Profiler;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
+import io.synap.server.transport.http.HttpServerExchange;
 import java.time.Duration;
 import java.util.Objects;
 

@@ -1,11 +1,11 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.server.transport.http.HttpRoute;
-import io.synap.server.transport.http.HttpServerExchange;
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.transport.http.HttpRoute;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.header.HeaderNames;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -22,8 +22,9 @@ import java.util.regex.Pattern;
  */
 public final class StaticFiles {
     /** A page runs only the server's own files, so a stored value that looks like a script can do nothing. */
-    public static final String OWN_FILES_ONLY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
-            + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+    public static final String OWN_FILES_ONLY =
+            "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
+                    + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     private static final Map<String, String> TYPES =
             Map.of("html", "text/html", "js", "text/javascript", "css", "text/css", "txt", "text/plain");

@@ -1,8 +1,5 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.server.transport.http.HttpRoutes;
-import io.synap.server.transport.http.HttpServerExchange;
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.admin.AdminFields;
@@ -10,6 +7,9 @@ import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.header.HeaderNames;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

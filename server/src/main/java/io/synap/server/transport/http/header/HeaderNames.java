@@ -100,7 +100,8 @@ public final class HeaderNames {
     /** What a browser may do with an answer that it shows: load nothing, and show it in no other page. */
     public static final CharSequence CONTENT_POLICY = HttpHeaders.createOptimized("content-security-policy");
 
-    public static final CharSequence NOTHING = HttpHeaders.createOptimized("default-src 'none'; frame-ancestors 'none'");
+    public static final CharSequence NOTHING =
+            HttpHeaders.createOptimized("default-src 'none'; frame-ancestors 'none'");
     public static final CharSequence ROBOTS = HttpHeaders.createOptimized("x-robots-tag");
     public static final CharSequence NO_INDEX = HttpHeaders.createOptimized("noindex, nofollow, noarchive");
     public static final CharSequence FRAME_OPTIONS = HttpHeaders.createOptimized("x-frame-options");
@@ -108,7 +109,8 @@ public final class HeaderNames {
     public static final CharSequence REFERRER_POLICY = HttpHeaders.createOptimized("referrer-policy");
     public static final CharSequence NO_REFERRER = HttpHeaders.createOptimized("no-referrer");
     public static final CharSequence PERMISSIONS_POLICY = HttpHeaders.createOptimized("permissions-policy");
-    public static final CharSequence NO_PERMISSIONS = HttpHeaders.createOptimized("camera=(), geolocation=(), microphone=()");
+    public static final CharSequence NO_PERMISSIONS =
+            HttpHeaders.createOptimized("camera=(), geolocation=(), microphone=()");
     /** Browsers then use TLS for this host only. */
     public static final CharSequence STRICT_TRANSPORT = HttpHeaders.createOptimized("strict-transport-security");
 

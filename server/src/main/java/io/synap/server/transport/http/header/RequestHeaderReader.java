@@ -1,43 +1,35 @@
 package io.synap.server.transport.http.header;
 
-import org.jspecify.annotations.Nullable;
-import java.util.List;
-import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.engine.family.DataTypeStore;
-import io.synap.server.core.dispatch.CommandEnvelope;
-import io.synap.server.core.dispatch.DurabilityRequirement;
-import io.synap.server.core.dispatch.IncrementalReply;
-import io.synap.server.core.dispatch.LongPollReply;
-import io.synap.server.core.dispatch.PendingReply;
-import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
-import io.synap.server.core.security.ClientIdentity;
-import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
-import io.synap.server.core.value.JsonResultEncoder;
-import io.synap.server.core.value.LargeValueBody;
-import io.synap.server.core.value.NativeByteString;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpServerResponse;
-import java.util.concurrent.CompletionStage;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Reads request headers that can be repeated or invalid. Stateless. */
-public final class RequestHeaderReader { private RequestHeaderReader() {}
+public final class RequestHeaderReader {
+    private RequestHeaderReader() {}
 
-/** The values of a header, joined by commas; null if it is absent. */
-public static @Nullable String joined(HttpServerRequest request, CharSequence name) {        String first = request.getHeader(name);
+    /** The values of a header, joined by commas; null if it is absent. */
+    public static @Nullable String joined(HttpServerRequest request, CharSequence name) {
+        String first = request.getHeader(name);
         List<String> all = first == null ? List.of() : request.headers().getAll(name);
-        return all.size() > 1 ? String.join(", ", all) : first;}
-public static OperationRequester requester(HttpServerRequest request) {        String id = request.getHeader(HeaderNames.REQUEST_ID);
+        return all.size() > 1 ? String.join(", ", all) : first;
+    }
+
+    public static OperationRequester requester(HttpServerRequest request) {
+        String id = request.getHeader(HeaderNames.REQUEST_ID);
         String user = request.getHeader(HeaderNames.USER_ID);
         if (user != null && !RequestIdGenerator.isValid(user)) {
             throw JsonObjectReader.invalid("X-User-Id is 1 to 128 letters, digits and -_.:/+=@");
         }
-        return new OperationRequester(id != null && RequestIdGenerator.isValid(id) ? id : "", user == null ? "" : user);}
+        return new OperationRequester(id != null && RequestIdGenerator.isValid(id) ? id : "", user == null ? "" : user);
+    }
 
-/** Null if it is absent or repeated. */
-public static @Nullable String traceparent(HttpServerRequest request) {        String sent = request.getHeader(HeaderNames.TRACEPARENT);
-        return sent == null || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1 ? null : sent;} }
+    /** Null if it is absent or repeated. */
+    public static @Nullable String traceparent(HttpServerRequest request) {
+        String sent = request.getHeader(HeaderNames.TRACEPARENT);
+        return sent == null || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1 ? null : sent;
+    }
+}

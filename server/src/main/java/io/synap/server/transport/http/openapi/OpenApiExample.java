@@ -1,11 +1,11 @@
 package io.synap.server.transport.http.openapi;
 
-import io.synap.server.transport.http.HttpRoute;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.value.BoundedJsonParser;
+import io.synap.server.transport.http.HttpRoute;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;

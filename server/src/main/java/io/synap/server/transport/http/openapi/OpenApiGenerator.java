@@ -1,9 +1,9 @@
 package io.synap.server.transport.http.openapi;
 
-import io.synap.server.transport.http.HttpRoute;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.server.transport.http.HttpRoute;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

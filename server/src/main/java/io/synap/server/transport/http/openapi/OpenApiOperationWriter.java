@@ -1,7 +1,5 @@
 package io.synap.server.transport.http.openapi;
 
-import io.synap.server.transport.http.HttpRoute;
-import io.synap.server.transport.http.header.QueryString;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -14,17 +12,17 @@ import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
-import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.openapi.OpenApiExample.Content;
-import io.synap.server.transport.http.openapi.OpenApiGlossary.Place;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -90,35 +88,26 @@ final class OpenApiOperationWriter {
     }
 
     private void addParameters() {
-        for (String segment : route.template().split("/", -1)) {
-            if (segment.startsWith("{")) {
-                String name = segment.substring(1, segment.length() - 1);
-                Field known = command.pathVariable(name);
-                parameters()
-                        .add(parameter(
-                                known == null || known.description().isEmpty()
-                                        ? Field.any(name, "")
-                                        : Field.field(name, known.type(), known.description()),
-                                "path",
-                                command.name()));
-            }
+        for (String name : route.declared().variables()) {
+            Field variable = Objects.requireNonNull(command.pathVariable(name), command + " describes no " + name);
+            parameters().add(parameter(variable.named(name), "path").put("required", true));
         }
-        route.query().fields().forEach(field -> parameters().add(parameter(field, "query", command.name())));
+        route.query().fields().forEach(field -> parameters().add(parameter(field, "query")));
         if (route.conditional()) {
-            share("header", "If-Match", "If-None-Match");
+            share("header", OpenApiSharedFields.IF_MATCH, OpenApiSharedFields.IF_NONE_MATCH);
         }
         if (command.has(CommandTrait.RESPONDS_ASYNC)) {
-            share("header", "Prefer");
+            share("header", OpenApiSharedFields.PREFER);
         }
         boolean isGet = route.method().equals(HttpMethod.GET);
         if (!isGet && !route.isPublic()) {
             // Released versions list it here, so programs find it without following a reference.
-            parameters().add(parameter(new Field(DurabilityRequirement.DISK, JsonType.ANY, "", false), "query", ""));
+            parameters().add(parameter(DurabilityRequirement.DISK.optional(), "query"));
             share("query", DurabilityRequirement.REPLICAS, DurabilityRequirement.TIMEOUT);
         }
         if ((isGet && command.needsData() && !route.changes() && !route.isPublic())
                 || command.has(CommandTrait.SIGN_IN)) {
-            share("query", QueryString.STALE);
+            share("query", OpenApiSharedFields.STALE);
         }
     }
 
@@ -126,30 +115,20 @@ final class OpenApiOperationWriter {
         return operation.withArrayProperty("parameters");
     }
 
-    private void share(String in, String... names) {
-        for (String name : names) {
-            components
-                    .withObjectProperty("parameters")
-                    .set(name, parameter(new Field(name, JsonType.ANY, "", false), in, ""));
-            parameters().addObject().put("$ref", "#/components/parameters/" + name);
+    private void share(String in, Field... shared) {
+        for (Field field : shared) {
+            components.withObjectProperty("parameters").set(field.name(), parameter(field.optional(), in));
+            parameters().addObject().put("$ref", "#/components/parameters/" + field.name());
         }
     }
 
-    private ObjectNode parameter(Field field, String in, String scope) {
-        boolean inPath = in.equals("path");
-        // The filters of a list have no type of their own. They compare the field of the response, written as text.
-        boolean isFilter = (!inPath || !field.description().isEmpty())
-                && !scope.isEmpty()
-                && field.type().kind().equals("any");
-        ObjectNode schema = !field.description().isEmpty()
-                ? fields.field(field, true)
-                : fields.glossary.field(field, inPath ? Place.PATH : Place.REQUEST, scope);
+    private ObjectNode parameter(Field field, String in) {
+        // A path or a query has a value of any type as text.
+        ObjectNode schema = fields.field(field.type().kind().equals("any") ? field.as(JsonType.STRING) : field, true);
         ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", in);
         parameter.put("required", field.required());
-        if (schema.has("description")) {
-            parameter.set("description", schema.remove("description"));
-        }
-        parameter.set("schema", isFilter ? schema.removeAll().put("type", "string") : schema);
+        parameter.set("description", schema.remove("description"));
+        parameter.set("schema", schema);
         String example =
                 examples.isEmpty() ? null : examples.getFirst().arguments().get(field.name());
         if (example != null) {
@@ -167,7 +146,7 @@ final class OpenApiOperationWriter {
         ObjectNode content = operation.objectNode();
         boolean required = route.body() != Route.Body.JSON;
         if (!route.body().isOpaque()) {
-            ObjectNode schema = body(route.request(), Place.REQUEST, command.name());
+            ObjectNode schema = fields.body(route.request(), true);
             if (route.request().isEmpty() && !schema.has("$ref")) {
                 return;
             }
@@ -244,7 +223,7 @@ final class OpenApiOperationWriter {
         for (String media : route.media()) {
             ObjectNode content = response.withObjectProperty("content").putObject(media);
             if (media.endsWith("json")) {
-                content.set("schema", body(route.response(), Place.RESPONSE, command.name()));
+                content.set("schema", fields.body(route.response(), false));
             } else if (media.startsWith("text/")) {
                 content.putObject("schema").put("type", "string");
             }
@@ -254,14 +233,13 @@ final class OpenApiOperationWriter {
 
     private ObjectNode error(String status) {
         ObjectNode response = operation.objectNode();
-        JsonNode meaning = fields.glossary.field(new Field(status, JsonType.ANY, "", true), Place.RESPONSE, "status");
-        ObjectNode content = response.put(
-                        "description", meaning.path("description").asText())
-                .putObject("content");
+
+        ObjectNode content =
+                response.put("description", OpenApiSharedFields.meaning(status)).putObject("content");
         if (route.dialect() == ApiDialect.REST) {
-            content.putObject(PROBLEM).set("schema", OpenApiGlossary.reference("Problem"));
+            content.putObject(PROBLEM).set("schema", fields.body(OpenApiSharedFields.PROBLEM_DETAILS, false));
         } else {
-            content.putObject(OpenApiExample.JSON).set("schema", OpenApiGlossary.reference("ShortError"));
+            content.putObject(OpenApiExample.JSON).set("schema", fields.body(OpenApiSharedFields.SHORT_ERROR, false));
         }
         if (isForShippers()) {
             // Each protocol of shippers has its own form of errors.
@@ -280,14 +258,5 @@ final class OpenApiOperationWriter {
         String name = (isForShippers() ? "ShipperError" : form) + "_" + status;
         components.withObjectProperty("responses").set(name, error);
         return operation.objectNode().put("$ref", "#/components/responses/" + name);
-    }
-
-    /** LEGACY */
-    private ObjectNode body(FieldSchema schema, Place place, String scope) {
-        return schema.value() != null
-                        || (!schema.isEmpty()
-                                && !schema.fields().getFirst().description().isEmpty())
-                ? fields.body(schema, place == Place.REQUEST)
-                : fields.glossary.body(schema, place, scope);
     }
 }

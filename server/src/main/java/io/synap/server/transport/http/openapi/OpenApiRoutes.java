@@ -1,16 +1,16 @@
 package io.synap.server.transport.http.openapi;
 
-import io.vertx.core.Future;
-import io.synap.server.transport.http.SubscriptionTransport;
-import io.synap.server.core.dispatch.SubscriptionRoute;
-import io.synap.server.transport.http.HttpRoute;
-import io.synap.server.transport.http.RouteHandler;
-import io.synap.server.transport.http.endpoint.StaticFiles;
-import io.synap.server.transport.http.endpoint.StaticResponseBody;
-import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Route;
+import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.transport.http.HttpRoute;
+import io.synap.server.transport.http.RouteHandler;
+import io.synap.server.transport.http.SubscriptionTransport;
+import io.synap.server.transport.http.endpoint.StaticFiles;
+import io.synap.server.transport.http.endpoint.StaticResponseBody;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,13 +21,20 @@ public final class OpenApiRoutes implements SubscriptionTransport {
     private static final StaticFiles REFERENCE = new StaticFiles("reference", StaticFiles.OWN_FILES_ONLY);
 
     private final String version;
-private @Nullable CompletableFuture<StaticResponseBody> document;
+    private @Nullable CompletableFuture<StaticResponseBody> document;
 
-    public OpenApiRoutes(String version) { this.version = version; }
-@Override public Future<Void> stop() { return Future.succeededFuture(); }
+    public OpenApiRoutes(String version) {
+        this.version = version;
+    }
 
-/** These routes, and those of the document. It must follow all other transports. */
-@Override public List<HttpRoute> joinedWith(List<HttpRoute> others, List<SubscriptionRoute> paths) {
+    @Override
+    public Future<Void> stop() {
+        return Future.succeededFuture();
+    }
+
+    /** These routes, and those of the document. It must follow all other transports. */
+    @Override
+    public List<HttpRoute> joinedWith(List<HttpRoute> others, List<SubscriptionRoute> paths) {
         List<HttpRoute> all = new ArrayList<>(others);
         RouteHandler handler = exchange -> exchange.await(document(all), body -> body.answer(exchange));
         for (String path : List.of("/openapi.json", "/doc", Route.PREFIX + "/openapi.json", Route.PREFIX + "/doc")) {

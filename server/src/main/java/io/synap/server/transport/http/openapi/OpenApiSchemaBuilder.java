@@ -1,6 +1,7 @@
 package io.synap.server.transport.http.openapi;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
@@ -11,9 +12,8 @@ import java.util.Set;
 
 /** Makes JSON Schemas of fields, and collects the named types to which they refer. Confined to one thread. */
 final class OpenApiSchemaBuilder {
-    final OpenApiGlossary glossary = new OpenApiGlossary();
 
-    private final ObjectNode named = glossary.named();
+    private final ObjectNode named = JsonNodeFactory.instance.objectNode();
 
     /** The named types that occur in a response. They show no limits: a response can have values that no request may have. */
     private final Set<String> unbounded = new HashSet<>();

@@ -2,7 +2,6 @@ package io.synap.server.transport.http.openapi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.transport.http.HttpRoute;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.protocol.command.Route;
@@ -14,6 +13,7 @@ import io.synap.server.lifecycle.InProcessServerFixture;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;
+import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.openapi.OpenApiExample.Content;
 import io.synap.server.transport.http.openapi.OpenApiExampleClient.Response;
 import io.synap.server.transport.http.openapi.OpenApiRequestMutator.Request;

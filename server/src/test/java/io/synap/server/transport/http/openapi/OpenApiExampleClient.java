@@ -2,8 +2,8 @@ package io.synap.server.transport.http.openapi;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.server.transport.http.RawHttpConnection;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.transport.http.RawHttpConnection;
 import io.synap.server.transport.http.openapi.OpenApiExample.Content;
 import io.synap.server.transport.http.openapi.OpenApiRequestMutator.Request;
 import java.io.IOException;

@@ -2,10 +2,10 @@ package io.synap.server.transport.http.openapi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.transport.http.HttpRoute;
-import io.synap.server.transport.http.TestRoutes;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.core.value.BoundedJsonParser;
+import io.synap.server.transport.http.HttpRoute;
+import io.synap.server.transport.http.TestRoutes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

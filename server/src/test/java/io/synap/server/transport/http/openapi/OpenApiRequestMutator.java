@@ -1,10 +1,10 @@
 package io.synap.server.transport.http.openapi;
 
-import io.synap.server.transport.http.HttpRoute;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.openapi.OpenApiExample.Content;
 import io.vertx.core.http.HttpMethod;
 import java.util.ArrayList;

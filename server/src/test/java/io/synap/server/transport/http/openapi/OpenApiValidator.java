@@ -1,6 +1,5 @@
 package io.synap.server.transport.http.openapi;
 
-import io.synap.server.transport.http.HttpRoute;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.JsonSchema;
@@ -10,6 +9,7 @@ import com.networknt.schema.SchemaValidatorsConfig;
 import com.networknt.schema.SpecVersion;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.Route;
+import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.openapi.OpenApiExample.Content;
 import java.util.ArrayList;
 import java.util.HashMap;
