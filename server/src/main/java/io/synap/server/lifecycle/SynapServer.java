@@ -270,27 +270,25 @@ public final class SynapServer {
         services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service(), monitor);
         logs.open(services, events, vertx, group != null);
         if (config.http().enabled()) {
-            PeerTls peers = config.tls().http() ? tls.peers() : PeerTls.NONE;
-            http = TransportLifecycle.await(
-                    HttpApiServer.start(vertx, wiring.setup(services, tls.http(), peers, tracing.tracing())),
-                    "http",
-                    config.http().host(),
-                    config.http().port());
+            openHttp(wiring, services);
         }
         // Replicas are told where clients connect.
         copies.start();
         if (group != null) {
-            var all = new ShardGroupWiring(
-                    config,
-                    opened,
-                    pubSub,
-                    events,
-                    rooms.completions(),
-                    settings,
-                    families.scripts().libraries());
+            var libraries = families.scripts().libraries();
+            var all = new ShardGroupWiring(config, opened, pubSub, events, rooms.completions(), settings, libraries);
             membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
         }
         tls.watch();
+    }
+
+    private void openHttp(HttpWiring wiring, CommandServices commands) throws IOException {
+        PeerTls peers = config.tls().http() ? tls.peers() : PeerTls.NONE;
+        http = TransportLifecycle.await(
+                HttpApiServer.start(vertx, wiring.setup(commands, tls.http(), peers, tracing.tracing())),
+                "http",
+                config.http().host(),
+                config.http().port());
     }
 
     /** Registers the metrics of what exists before the transports. */
