@@ -1,6 +1,5 @@
 package io.synap.server.core.admin;
 
-import io.synap.server.core.dispatch.DurabilityRequirement;
 import static io.synap.protocol.command.CommonFields.MESSAGE;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
@@ -19,6 +18,7 @@ import static io.synap.protocol.command.JsonType.anyOf;
 
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.server.core.dispatch.DurabilityRequirement;
 
 /** The fields of the commands on the server and the cluster. Immutable. */
 public final class AdminFields {
@@ -77,7 +77,8 @@ public final class AdminFields {
                                     + " executed once."),
                     integer("number", "The number of the request in the session, from 1."),
                     integer("answered_below", "The client has the responses to all lower numbers."),
-                    DurabilityRequirement.DISK, DurabilityRequirement.REPLICAS,
+                    DurabilityRequirement.DISK,
+                    DurabilityRequirement.REPLICAS,
                     integer("replicas_timeout_ms", "How long the response waits for replicas.")));
     static final FieldSchema OPERATION_RESULT = FieldSchema.of(
             SUCCESS,
