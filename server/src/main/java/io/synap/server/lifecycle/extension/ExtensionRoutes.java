@@ -73,7 +73,7 @@ public final class ExtensionRoutes {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         exchange.query().forEach(arguments::put);
         arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
-        if (exchange.takes(Route.Body.JSON)) {
+        if (exchange.route().body() == Route.Body.JSON) {
             ExtensionDispatcher.copy(exchange.fields(), exchange.route().request(), arguments);
         }
         for (int i = 0; i < variables.size(); i++) {
@@ -91,10 +91,12 @@ public final class ExtensionRoutes {
     }
 
     private static InputStream body(HttpServerExchange exchange, RestCommandCall call) {
-        if (exchange.takes(Route.Body.STREAM)) {
+        if (exchange.route().body() == Route.Body.STREAM) {
             return call.bodyStream();
         }
-        return exchange.takes(Route.Body.BYTES) ? new WholeBody(exchange.body()) : InputStream.nullInputStream();
+        return exchange.route().body() == Route.Body.BYTES
+                ? new WholeBody(exchange.body())
+                : InputStream.nullInputStream();
     }
 
     private static Map<String, String> headers(HttpServerExchange exchange, String serverUrl) {

@@ -95,6 +95,16 @@ public final class CommandFamilies {
                 commands);
         var _ = new PresenceHandlerRegistry(feeds, access, setup.limits(), commands);
         livePaths.addAll(streams.livePaths());
+        addMessaging(access, commands);
+        LogTailSource tails = new LogTailSource(setup.logs(), streams, access, commands);
+        livePaths.addAll(tails.livePaths());
+        livePaths.add(new WindowSubscriptionSource(setup.logs(), tails, commands).livePath());
+        livePaths.addAll(new AnalysisProgressSource(setup.logs(), streams, commands).livePaths());
+        logs = new ExtensionDispatcher(setup.logs(), setup.reports(), access, setup.limits(), commands);
+    }
+
+    /** Queues, channels and the change feed. */
+    private void addMessaging(ShardAccessor access, CommandRegistry commands) {
         QueueHandlerRegistry queues =
                 new QueueHandlerRegistry(access, setup.queues(), setup.limits(), setup.redrives(), commands);
         livePaths.addAll(queues.livePaths());
@@ -104,11 +114,6 @@ public final class CommandFamilies {
         ChangeFeedHandlerRegistry feed =
                 new ChangeFeedHandlerRegistry(setup.changes(), access, setup.limits(), commands);
         livePaths.addAll(feed.livePaths());
-        LogTailSource tails = new LogTailSource(setup.logs(), streams, access, commands);
-        livePaths.addAll(tails.livePaths());
-        livePaths.add(new WindowSubscriptionSource(setup.logs(), tails, commands).livePath());
-        livePaths.addAll(new AnalysisProgressSource(setup.logs(), streams, commands).livePaths());
-        logs = new ExtensionDispatcher(setup.logs(), setup.reports(), access, setup.limits(), commands);
     }
 
     /** The HTTP routes, with the handlers that need the exchange. */

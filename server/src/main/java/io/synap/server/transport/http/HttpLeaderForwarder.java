@@ -211,7 +211,7 @@ final class HttpLeaderForwarder {
     }
 
     private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest to) {
-        if (exchange.takes(Route.Body.STREAM)) {
+        if (exchange.route().body() == Route.Body.STREAM) {
             return pipe(exchange, to);
         }
         to.headers().remove(HeaderNames.CONTENT_LENGTH);

@@ -166,7 +166,7 @@ final class HttpRequestDispatcher {
         try {
             if (exchange.route().body() == Route.Body.NONE) {
                 run(exchange);
-            } else if (exchange.takes(Route.Body.STREAM)) {
+            } else if (exchange.route().body() == Route.Body.STREAM) {
                 exchange.body.arrivesAs(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
                 run(exchange);
             } else {
@@ -391,7 +391,7 @@ final class HttpRequestDispatcher {
 
     private static boolean isReadAsJson(HttpServerExchange exchange) {
         return exchange.route().body() == Route.Body.JSON
-                || (exchange.takes(Route.Body.RAW)
+                || (exchange.route().body() == Route.Body.RAW
                         && exchange.bodyIsJson()
                         && !exchange.query().flag("raw"));
     }

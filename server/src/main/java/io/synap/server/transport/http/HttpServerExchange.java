@@ -3,7 +3,6 @@ package io.synap.server.transport.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
-import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandEnvelope;
@@ -121,11 +120,6 @@ public final class HttpServerExchange extends PendingReply {
     /** The form of the route's errors. */
     public ApiDialect dialect() {
         return route().dialect();
-    }
-
-    /** Whether the route accepts this kind of body. */
-    public boolean takes(Route.Body kind) {
-        return route().body() == kind;
     }
 
     public QueryString query() {

@@ -34,7 +34,7 @@ public final class RestCommandCall extends HttpCommandCall {
 
     @Override
     public RequestParameters arguments() {
-        return exchange.takes(Route.Body.NONE) ? exchange.query() : payload();
+        return exchange.route().body() == Route.Body.NONE ? exchange.query() : payload();
     }
 
     @Override
