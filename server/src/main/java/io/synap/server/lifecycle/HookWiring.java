@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import io.synap.analysis.notification.WebhookSignature;
+import io.synap.extension.http.WebhookSignature;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.FilePaths;
 import io.synap.server.config.RealtimeConfig;
@@ -8,8 +8,8 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.SecretFile;
 import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
 import io.synap.server.core.hook.HookClient;
+import io.synap.server.core.hook.HookMetrics;
 import io.synap.server.core.hook.HookSettings;
-import io.synap.server.core.metrics.HookMetrics;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.transport.http.SubscriptionTransport;
 import io.vertx.core.Future;

@@ -9,17 +9,21 @@ import io.synap.server.config.RespConfig;
 import io.synap.server.config.ScriptsConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.metrics.KvOperationLabel;
-import io.synap.server.core.metrics.KvStatusLabel;
+import io.synap.server.core.commandstats.CommandMetrics;
+import io.synap.server.core.commandstats.KvOperationLabel;
+import io.synap.server.core.commandstats.KvStatusLabel;
 import io.synap.server.core.metrics.ProcessMetrics;
-import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.ConnectionLimit;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.ScriptLimits;
+import io.synap.server.data.script.SharedScriptState;
 import io.synap.server.data.stream.StreamLimits;
-import io.synap.server.transport.resp.RespAdminOperations;
-import io.synap.server.transport.resp.RespDynamicSettings;
-import io.synap.server.transport.resp.RespServer;
-import io.synap.server.transport.resp.RespSettings;
+import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.transport.resp.command.RespAdminOperations;
+import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.server.transport.resp.limit.RespSettings;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
@@ -36,19 +40,19 @@ final class RespWiring implements RespAdminOperations {
 
     private final RedisConfig names;
     private final AdminOperations operations;
-    private final Telemetry telemetry;
+    private final CommandMetrics commandMetrics;
     private final AccountAuthenticator accounts;
     private final ReplicationAdmin replication;
 
     RespWiring(
             LiveSettings live,
             AdminOperations operations,
-            Telemetry telemetry,
+            CommandMetrics commandMetrics,
             AccountAuthenticator accounts,
             ReplicationAdmin replication) {
         this.replication = replication;
         this.accounts = accounts;
-        this.telemetry = telemetry;
+        this.commandMetrics = commandMetrics;
         this.names = new RedisConfig(live);
         this.operations = operations;
     }
@@ -75,15 +79,15 @@ final class RespWiring implements RespAdminOperations {
                 config.resp().pubsubBufferBytesMax(),
                 DirectMemory.of(config).respBytes(),
                 HELD_BATCHES_MAX,
-                streams(config),
-                QueueWiring.limits(config));
+                streams(config).eventBytesMax());
     }
 
-    /** Applies the settings of scripts, and later changes of the settings that can change. */
-    static void follow(RespServer server, SynapConfig config, LiveSettings live) {
-        ScriptsConfig scripts = config.scripts();
-        server.change(new ScriptLimits(scripts.timeMillisMax(), scripts.loopTimeMillisMax(), scripts.memoryBytesMax()));
-        live.onChange(changed -> server.change(tuning(changed.resp())));
+    /** The command families, whose administrative commands use this object. */
+    RespCommandFamilies families(SynapConfig config, DataNode node, PubSubService pubSub) {
+        ScriptsConfig limits = config.scripts();
+        SharedScriptState scripts = new SharedScriptState(node);
+        scripts.limit(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
+        return new RespCommandFamilies(streams(config), queues(config), pubSub, scripts, this);
     }
 
     /** The limits of rooms, on every transport. */
@@ -120,8 +124,8 @@ final class RespWiring implements RespAdminOperations {
             line.accept("used_memory_rss", ProcessMetrics.residentBytes());
         }
         if (section.equals("stats")) {
-            line.accept("keyspace_hits", telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS));
-            line.accept("keyspace_misses", telemetry.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS));
+            line.accept("keyspace_hits", commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS));
+            line.accept("keyspace_misses", commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS));
         }
     }
 
@@ -148,5 +152,11 @@ final class RespWiring implements RespAdminOperations {
     @Override
     public void shutdown(boolean snapshot) {
         operations.shutdown(snapshot);
+    }
+
+    static QueueLimits queues(SynapConfig config) {
+        return new QueueLimits(
+                Math.toIntExact(config.limits().messageBytesMax()),
+                config.limits().queuesMax());
     }
 }

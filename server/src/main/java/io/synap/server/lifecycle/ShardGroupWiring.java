@@ -1,5 +1,7 @@
 package io.synap.server.lifecycle;
 
+import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.membership.ClusterSettings;
@@ -11,20 +13,18 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.AccountSync;
 import io.synap.server.core.account.TokenSecretSync;
-import io.synap.server.core.audit.RoomAuditLog;
 import io.synap.server.core.command.AccessControl;
-import io.synap.server.core.command.CommandFlag;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.dispatch.ScatterGatherListing;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.data.completion.CompletionPublisher;
 import io.synap.server.data.kv.KeyspaceScatterGather;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.PubSubShardGroupBridge;
 import io.synap.server.data.queue.QueueHandlerRegistry;
 import io.synap.server.data.script.FunctionLibraryStore;
-import io.synap.server.data.stream.StreamHandlerRegistry;
-import io.synap.server.data.topic.TopicListScatterGather;
+import io.synap.server.data.stream.room.StreamHandlerRegistry;
+import io.synap.server.data.topic.json.TopicListScatterGather;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +40,7 @@ record ShardGroupWiring(
 
     /** Called before the RPC server handles its first request. */
     void connect(GroupRpcServer rpcServer) {
-        GroupRpcClient rpcClient = rpcServer.rpcs();
+        GroupRpcClient rpcClient = rpcServer.rpcClient();
         DataNode node = rpcClient.node();
         AuthConfig auth = config.auth();
         shareState(rpcClient);

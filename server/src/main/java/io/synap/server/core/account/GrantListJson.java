@@ -1,7 +1,7 @@
 package io.synap.server.core.account;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.core.security.Permission;
+import io.synap.protocol.command.Permission;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.ArrayList;
@@ -26,9 +26,9 @@ final class GrantListJson {
         if (fields.has(name)) {
             for (JsonNode each : fields.array(name, COUNT_MAX)) {
                 JsonObjectReader grant = fields.element(name, each);
-                List<String> actions = grant.list(grant.has("actions") ? "actions" : "action", COUNT_MAX);
+                List<String> actions = grant.list(grant.has(AccountFields.ACTIONS) ? "actions" : "action", COUNT_MAX);
                 grants.add(PermissionGrant.of(
-                        resource(grant.text("resource")),
+                        resource(grant.text(AccountFields.RESOURCE)),
                         actions.stream().map(GrantListJson::known).toList()));
             }
         }

@@ -6,11 +6,11 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SessionId;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.completion.OperationRequester;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -105,7 +105,7 @@ public final class CommandEnvelope {
     /** Adds how many replicas have the writes to a complete answer. */
     public static void addReplicaAcks(JsonResultEncoder out, int count) {
         out.truncate(out.size() - 1);
-        out.name(DurabilityRequirement.REPLICAS).number(count).endObject();
+        out.name(DurabilityRequirement.REPLICAS.name()).number(count).endObject();
     }
 
     /** Adds the envelope to a large result. */

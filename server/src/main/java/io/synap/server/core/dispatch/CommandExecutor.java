@@ -1,17 +1,17 @@
 package io.synap.server.core.dispatch;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.command.RetrySafety;
+import io.synap.server.core.durability.LogSyncBarrier;
+import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.IdempotentRequest;
-import io.synap.server.core.node.LogSyncBarrier;
-import io.synap.server.core.node.ReplicaAckBarrier;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.tracing.Tracing;
 import java.util.concurrent.Executor;

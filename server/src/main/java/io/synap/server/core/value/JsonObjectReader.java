@@ -3,6 +3,8 @@ package io.synap.server.core.value;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.CharacterCodingException;
@@ -123,8 +125,12 @@ public final class JsonObjectReader implements RequestParameters {
         return only(known, _ -> false);
     }
 
-    /** The same, but it also accepts the names that pass a test. */
-    public JsonObjectReader only(Set<String> known, Predicate<String> others) {
+    /** Rejects fields that the schema does not accept. */
+    public JsonObjectReader only(FieldSchema schema) {
+        return only(schema.names(), schema::knows);
+    }
+
+    private JsonObjectReader only(Set<String> known, Predicate<String> others) {
         known.forEach(this::asked);
         for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
             String name = names.next();
@@ -303,5 +309,43 @@ public final class JsonObjectReader implements RequestParameters {
     /** A client's name for something, short enough for an error message. */
     public static String shorten(String name) {
         return name.length() <= 64 ? name : name.substring(0, 64) + "…";
+    }
+
+    // The same for declared fields.
+
+    public String text(Field field) {
+        return text(field.name());
+    }
+
+    public void text(Field field, NativeByteString target) {
+        text(field.name(), target);
+    }
+
+    public boolean textIfPresent(Field field, NativeByteString target) {
+        return textIfPresent(field.name(), target);
+    }
+
+    public List<String> texts(Field field, int countMax) {
+        return texts(field.name(), countMax);
+    }
+
+    public JsonNode any(Field field) {
+        return any(field.name());
+    }
+
+    public @Nullable JsonNode find(Field field) {
+        return find(field.name());
+    }
+
+    public JsonNode array(Field field, int countMax) {
+        return array(field.name(), countMax);
+    }
+
+    public JsonObjectReader object(Field field) {
+        return object(field.name());
+    }
+
+    public JsonObjectReader element(Field field, JsonNode element) {
+        return element(field.name(), element);
     }
 }

@@ -1,14 +1,14 @@
 package io.synap.server.data.presence;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.security.Namespace;
-import io.synap.server.core.security.Permission;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import java.nio.charset.StandardCharsets;
@@ -33,7 +33,7 @@ public record PresenceJoinRequest(String member, Bytes info) {
     public static @Nullable PresenceJoinRequest find(CommandCall call) {
         JsonNode presence = call.payload().find("presence");
         if (presence == null || presence.isNull() || presence.isTextual()) {
-            String member = call.arguments().textOrNull("member");
+            String member = call.arguments().textOrNull(PresenceFields.MEMBER);
             boolean watching = presence != null && presence.asText().equals("true");
             return member == null ? (watching ? WATCHING : null) : new PresenceJoinRequest(member, Bytes.EMPTY);
         }
@@ -70,11 +70,11 @@ public record PresenceJoinRequest(String member, Bytes info) {
 
     /** Reads {@code {member, info?}}. */
     static PresenceJoinRequest of(JsonObjectReader fields) {
-        JsonNode info = fields.find("info");
+        JsonNode info = fields.find(PresenceFields.INFO);
         if (info == null || info.isNull()) {
-            return new PresenceJoinRequest(fields.text("member"), Bytes.EMPTY);
+            return new PresenceJoinRequest(fields.text(PresenceFields.MEMBER), Bytes.EMPTY);
         }
         return new PresenceJoinRequest(
-                fields.text("member"), Bytes.of(info.toString().getBytes(StandardCharsets.UTF_8)));
+                fields.text(PresenceFields.MEMBER), Bytes.of(info.toString().getBytes(StandardCharsets.UTF_8)));
     }
 }

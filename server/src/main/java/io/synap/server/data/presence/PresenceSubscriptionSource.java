@@ -9,8 +9,8 @@ import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.node.ShardMoveNotifier;
-import io.synap.server.core.node.ShardNotServedException;
+import io.synap.server.core.topology.ShardMoveNotifier;
+import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 
@@ -30,14 +30,14 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
 
     @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
-        call.name(0, room, "room");
+        call.name(0, room, PresenceFields.ROOM.name());
         NamespaceAuthorizer.NamespacePolicy terms = call.authorizer().read(call, room);
         int shard = HashSlots.shardOf(room.address(), room.length());
         access.ensureServed(1L << shard);
         Bytes name = Bytes.of(room.toArray());
         PresenceJoinRequest membership = PresenceJoinRequest.of(call.payload()).checked(call, room, terms);
         PresenceSubscription presence = PresenceSubscription.open(
-                feeds, name, membership, call.arguments().flag("watch"), sink);
+                feeds, name, membership, call.arguments().flag(PresenceFields.WATCH), sink);
         return new Joined(name, membership.member(), presence, shard, sink);
     }
 

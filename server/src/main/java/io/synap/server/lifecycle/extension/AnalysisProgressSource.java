@@ -2,10 +2,11 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.report.AnalysisId;
-import io.synap.analysis.report.AnalysisStatusEvent;
-import io.synap.server.core.command.FieldSchema;
+import io.synap.logs.analysis.report.AnalysisId;
+import io.synap.logs.analysis.report.AnalysisStatusEvent;
+import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Permission;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -14,20 +15,19 @@ import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
-import io.synap.server.data.stream.StreamHandlerRegistry;
+import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.util.List;
 
 /** Opens subscriptions to the progress of analyses. Confined to one event loop. */
 public final class AnalysisProgressSource implements SubscriptionSource {
     private static final String COMMAND = "logs.subscribe_analyses";
-    private static final String QUERY = "project?:string analysis_id?:string cursor?:string";
-    private static final FieldSchema ARGUMENTS = FieldSchema.of(QUERY);
+    private static final FieldSchema ARGUMENTS = AnalysisDescriptors.PROGRESS_QUERY;
 
-    private final LogAnalysisService service;
+    private final ExtensionHost service;
     private final StreamHandlerRegistry rooms;
 
     /** Adds its command to the registry. */
-    public AnalysisProgressSource(LogAnalysisService service, StreamHandlerRegistry rooms, CommandRegistry commands) {
+    public AnalysisProgressSource(ExtensionHost service, StreamHandlerRegistry rooms, CommandRegistry commands) {
         this.service = service;
         this.rooms = rooms;
         commands.add(COMMAND, call -> call.live().subscribe(call, this));
@@ -36,20 +36,20 @@ public final class AnalysisProgressSource implements SubscriptionSource {
     public List<SubscriptionRoute> livePaths() {
         String about = "The progress and the end of analyses.";
         return List.of(
-                SubscriptionRoute.webSocket(COMMAND, "/ws/analysis", QUERY, about, this),
-                SubscriptionRoute.events(COMMAND, "/api/v1/analyses/stream", QUERY, about, this));
+                SubscriptionRoute.webSocket(COMMAND, "/ws/analysis", ARGUMENTS, about, this),
+                SubscriptionRoute.events(COMMAND, "/api/v1/analyses/stream", ARGUMENTS, about, this));
     }
 
     @Override
     public long shards(RequestParameters arguments) {
-        return 1L << LogAnalysisService.SHARD;
+        return 1L << ExtensionHost.SHARD;
     }
 
     @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         service.ensureEnabled();
         ObjectNode given = JsonNodeFactory.instance.objectNode();
-        LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, given);
+        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, given);
         RequestParameters arguments = JsonObjectReader.of(given);
         String project = arguments.textOrNull("project");
         String text = arguments.textOrNull("analysis_id");
@@ -57,7 +57,7 @@ public final class AnalysisProgressSource implements SubscriptionSource {
                 text == null ? null : project == null ? AnalysisId.parse(text) : AnalysisId.parse(text, project);
         project = id == null ? project : id.project();
         if (project != null) {
-            LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+            ExtensionCaller.require(call.identity(), Permission.READ, project);
         }
         ObjectNode start = given.retain("cursor").put("from", "first");
         AnalysisProgressSubscription subscription = new AnalysisProgressSubscription(

@@ -2,19 +2,21 @@ package io.synap.server.lifecycle.extension;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.command.ListQuerySchema;
-import io.synap.analysis.command.LogCommand;
-import io.synap.analysis.command.ProjectPermission;
-import io.synap.analysis.loki.LokiApi;
-import io.synap.analysis.loki.LokiTail;
-import io.synap.analysis.records.LogRecordQuery;
-import io.synap.analysis.store.ProjectRooms;
-import io.synap.analysis.tail.LiveTailService;
-import io.synap.analysis.tail.TailCursor;
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.descriptor.LokiDescriptors;
+import io.synap.logs.query.loki.LokiApi;
+import io.synap.logs.query.loki.LokiTail;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.tail.LiveTailService;
+import io.synap.logs.query.tail.TailCursor;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.FieldSchema;
-import io.synap.server.core.command.LogCommandCatalogue;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -27,7 +29,7 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
-import io.synap.server.data.stream.StreamHandlerRegistry;
+import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -35,20 +37,21 @@ import java.util.Set;
 
 /** Opens live tails of projects. The start is fixed here, so a tail misses nothing after its answer. Confined to one event loop. */
 public final class LogTailSource implements SubscriptionSource {
+
     private static final String COMMAND = "logs.subscribe";
-    private static final FieldSchema ARGUMENTS = FieldSchema.of(LogCommandCatalogue.TAIL_QUERY);
+    private static final FieldSchema ARGUMENTS = LogSearchDescriptors.TAIL_QUERY;
 
-    private static final String ALL_QUERY = "project?:string " + LogCommandCatalogue.TAIL_QUERY;
-    private static final FieldSchema LOKI_ARGUMENTS = FieldSchema.of(LokiTail.ARGUMENTS);
+    private static final FieldSchema ALL_QUERY = FieldSchema.of(ExtensionFields.PROJECT.optional(), ARGUMENTS);
+    private static final FieldSchema LOKI_ARGUMENTS = LokiDescriptors.LOKI_TAIL_QUERY;
 
-    private final LogAnalysisService service;
+    private final ExtensionHost service;
     private final StreamHandlerRegistry rooms;
     private final ShardAccessor access;
     private final NativeByteString name = new NativeByteString();
 
     /** Adds its commands to the registry. */
     public LogTailSource(
-            LogAnalysisService service, StreamHandlerRegistry rooms, ShardAccessor access, CommandRegistry commands) {
+            ExtensionHost service, StreamHandlerRegistry rooms, ShardAccessor access, CommandRegistry commands) {
         this.service = service;
         this.rooms = rooms;
         this.access = access;
@@ -57,11 +60,11 @@ public final class LogTailSource implements SubscriptionSource {
     }
 
     public List<SubscriptionRoute> livePaths() {
-        String path = LogCommand.PROJECT + "/logs/stream";
+        String path = ExtensionCommands.PROJECT_PATH + "/logs/stream";
         String about = "The records of a project as they arrive.";
         return List.of(
-                SubscriptionRoute.events(COMMAND, path, LogCommandCatalogue.TAIL_QUERY, about, this),
-                SubscriptionRoute.webSocket(COMMAND, path, LogCommandCatalogue.TAIL_QUERY, about, this),
+                SubscriptionRoute.events(COMMAND, path, ARGUMENTS, about, this),
+                SubscriptionRoute.webSocket(COMMAND, path, ARGUMENTS, about, this),
                 SubscriptionRoute.events(
                         COMMAND,
                         "/api/v1/logs/stream",
@@ -74,7 +77,7 @@ public final class LogTailSource implements SubscriptionSource {
 
     @Override
     public long shards(RequestParameters arguments) {
-        return 1L << LogAnalysisService.SHARD;
+        return 1L << ExtensionHost.SHARD;
     }
 
     @Override
@@ -82,9 +85,9 @@ public final class LogTailSource implements SubscriptionSource {
         service.ensureEnabled();
         call.name(0, name, "project");
         String project = new String(name.toArray(), StandardCharsets.UTF_8);
-        LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+        ExtensionCaller.require(call.identity(), Permission.READ, project);
         ObjectNode filters = JsonNodeFactory.instance.objectNode();
-        LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, filters);
+        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
         return open(project, filters, true, sink);
     }
 
@@ -127,7 +130,7 @@ public final class LogTailSource implements SubscriptionSource {
             }
             service.ensureEnabled();
             ObjectNode filters = JsonNodeFactory.instance.objectNode();
-            LogAnalysisHandlers.copy(call.arguments().fields(), ARGUMENTS, filters);
+            ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
             if (filters.has("cursor")) {
                 throw JsonObjectReader.invalid("only the tail of one project has a cursor; continue with 'from'");
             }
@@ -142,7 +145,7 @@ public final class LogTailSource implements SubscriptionSource {
                     service,
                     sink,
                     LogRecordQuery.projects(filters)
-                            .and(project -> LogCallerContext.may(identity, ProjectPermission.READ, project)),
+                            .and(project -> ExtensionCaller.may(identity, Permission.READ, project)),
                     from,
                     (project, start, part) ->
                             LogTailSource.this.open(project, filters.deepCopy().put("from", start), false, part));
@@ -159,9 +162,9 @@ public final class LogTailSource implements SubscriptionSource {
 
         SubscriptionRoute path() {
             String about = "The lines of a LogQL query as they arrive, in the messages of Loki.";
-            String query = LokiTail.ARGUMENTS + (inPath ? "" : " project?:string");
+            FieldSchema query = inPath ? LOKI_ARGUMENTS : LOKI_ARGUMENTS.and(ExtensionFields.PROJECT.optional());
             return SubscriptionRoute.webSocket(
-                    COMMAND, (inPath ? LogCommand.PROJECT : "") + LokiTail.PATH, query, about, this);
+                    COMMAND, (inPath ? ExtensionCommands.PROJECT_PATH : "") + LokiTail.PATH, query, about, this);
         }
 
         @Override
@@ -173,9 +176,9 @@ public final class LogTailSource implements SubscriptionSource {
         public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
             service.ensureEnabled();
             String project = project(call);
-            LogCallerContext.require(call.identity(), ProjectPermission.READ, project);
+            ExtensionCaller.require(call.identity(), Permission.READ, project);
             ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-            LogAnalysisHandlers.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
+            ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
             LokiTail request = new LokiTail(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());
             ObjectNode none = arguments.objectNode();
             StreamHandlerRegistry.Start found = start(project, none);

@@ -1,10 +1,13 @@
 package io.synap.server.lifecycle.family;
 
+import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.admin.HttpConnectionRegistry;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.data.collection.json.CollectionHandlerRegistry;
@@ -14,10 +17,14 @@ import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
 import io.synap.server.data.queue.QueueLimits;
-import io.synap.server.data.stream.RoomSubscriptionContext;
 import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.extension.LogAnalysisService;
+import io.synap.server.lifecycle.extension.ExtensionHost;
+import io.synap.server.transport.embedded.EmbeddedCommandProvider;
+import io.synap.server.transport.http.HttpCommandProvider;
+import io.synap.server.transport.http.HttpRoutes;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dependencies of all command handlers, shared by all event loops and transports. Thread-safe.
@@ -52,6 +59,27 @@ public record CommandServices(
         PerformanceMonitor performance,
         HttpConnectionRegistry clients,
         AccountAuthenticator accounts,
-        LogAnalysisService logs,
+        ExtensionHost logs,
         CompletionPublisher.Reports reports,
-        CollectionHandlerRegistry.Shared collections) {}
+        CollectionHandlerRegistry.Shared collections)
+        implements EmbeddedCommandProvider, HttpCommandProvider {
+    @Override
+    public void register(CommandExecutor loop, CommandMetricsRecorder metrics) {
+        var _ = new CommandFamilies(loop, this, metrics);
+    }
+
+    @Override
+    public void sweepPresence() {
+        var _ = rooms.presence().sweep();
+    }
+
+    @Override
+    public HttpRoutes routes(CommandExecutor loop, CommandMetricsRecorder metrics) {
+        return new CommandFamilies(loop, this, metrics).routes();
+    }
+
+    @Override
+    public @Nullable AccessRecordSink newAccessRecordSink() {
+        return logs.newAccessRecordSink();
+    }
+}

@@ -5,7 +5,8 @@ import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.socket.SharedEphemeralPorts;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -40,9 +41,9 @@ public final class HttpApiServer {
             int loops,
             OriginGuard origins,
             TrustedProxies proxies,
-            CommandServices services,
+            HttpCommandProvider services,
             HttpLimits limits,
-            HttpMetricsRecorder metrics,
+            HttpMetrics metrics,
             CommandMetricsRecorder calls,
             RequestIdGenerator requestIds,
             List<SubscriptionTransport.Factory> live,
@@ -62,9 +63,8 @@ public final class HttpApiServer {
     public static Future<HttpApiServer> start(Vertx vertx, Setup setup) {
         int port = SharedEphemeralPorts.orFree(setup.port());
         AtomicInteger actualPort = new AtomicInteger();
-        OpenApiRoutes openApi = new OpenApiRoutes();
         DeploymentOptions options = new DeploymentOptions().setInstances(setup.loops());
-        return vertx.deployVerticle(() -> new HttpVerticle(setup, port, actualPort, openApi), options)
+        return vertx.deployVerticle(() -> new HttpVerticle(setup, port, actualPort), options)
                 .map(deployment -> new HttpApiServer(vertx, deployment, actualPort.get()));
     }
 

@@ -8,6 +8,7 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
@@ -31,7 +32,7 @@ final class HttpConnectionTracker {
     private final Executor loop;
     private final HttpLimits limits;
     private final TrustedProxies proxies;
-    private final HttpMetricsRecorder metrics;
+    private final HttpMetrics metrics;
 
     HttpConnectionTracker(
             HttpConnectionRegistry clients,
@@ -39,7 +40,7 @@ final class HttpConnectionTracker {
             Executor loop,
             HttpLimits limits,
             TrustedProxies proxies,
-            HttpMetricsRecorder metrics) {
+            HttpMetrics metrics) {
         this.authenticator = authenticator;
         this.loop = loop;
         this.clients = clients;

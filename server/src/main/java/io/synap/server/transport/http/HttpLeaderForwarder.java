@@ -2,15 +2,18 @@ package io.synap.server.transport.http;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.cluster.forwarding.TcpTunnel;
-import io.synap.server.core.node.LeaderTracker.Server;
 import io.synap.server.core.socket.HttpClientFactory;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
@@ -208,7 +211,7 @@ final class HttpLeaderForwarder {
     }
 
     private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest to) {
-        if (exchange.takes(HttpRoute.Body.STREAM)) {
+        if (exchange.route().body() == Route.Body.STREAM) {
             return pipe(exchange, to);
         }
         to.headers().remove(HeaderNames.CONTENT_LENGTH);

@@ -1,20 +1,26 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.command.LeaderForwardingPolicy;
-import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.ReplyScheduler;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LeaderTracker;
 import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.QueryString;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -158,9 +164,9 @@ final class HttpRequestDispatcher {
     /** Executes a request on this node. */
     private void execute(HttpServerExchange exchange) {
         try {
-            if (exchange.route().body() == HttpRoute.Body.NONE) {
+            if (exchange.route().body() == Route.Body.NONE) {
                 run(exchange);
-            } else if (exchange.takes(HttpRoute.Body.STREAM)) {
+            } else if (exchange.route().body() == Route.Body.STREAM) {
                 exchange.body.arrivesAs(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
                 run(exchange);
             } else {
@@ -319,8 +325,8 @@ final class HttpRequestDispatcher {
     }
 
     /** A header counts more than the query. */
-    private static QueryString withHeader(QueryString query, String name, @Nullable String header) {
-        return header == null ? query : query.with(name, header);
+    private static QueryString withHeader(QueryString query, Field field, @Nullable String header) {
+        return header == null ? query : query.with(field.name(), header);
     }
 
     private void answerUnrouted(HttpServerExchange exchange, HttpMethod method) {
@@ -350,7 +356,7 @@ final class HttpRequestDispatcher {
         String type = exchange.header(HeaderNames.CONTENT_TYPE);
         if (type != null && !route.body().isOpaque()) {
             boolean json = ContentTypes.isJson(type);
-            if (route.body() == HttpRoute.Body.JSON && !json && !ContentTypes.mayBeJson(type)) {
+            if (route.body() == Route.Body.JSON && !json && !ContentTypes.mayBeJson(type)) {
                 throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "this route requires application/json");
             }
             if (json && ContentTypes.hasForeignCharset(type)) {
@@ -384,8 +390,8 @@ final class HttpRequestDispatcher {
     }
 
     private static boolean isReadAsJson(HttpServerExchange exchange) {
-        return exchange.route().body() == HttpRoute.Body.JSON
-                || (exchange.takes(HttpRoute.Body.RAW)
+        return exchange.route().body() == Route.Body.JSON
+                || (exchange.route().body() == Route.Body.RAW
                         && exchange.bodyIsJson()
                         && !exchange.query().flag("raw"));
     }

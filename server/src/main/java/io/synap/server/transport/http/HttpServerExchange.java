@@ -2,23 +2,27 @@ package io.synap.server.transport.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.PendingReply;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
-import io.synap.server.core.node.ConnectionBufferBudget;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.completion.OperationRequester;
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.QueryString;
+import io.synap.server.transport.http.header.RequestHeaderReader;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -55,7 +59,7 @@ public final class HttpServerExchange extends PendingReply {
     /** Whether the client was told to send its body. */
     boolean continued;
 
-    DurabilityRequirement durability = DurabilityRequirement.DEFAULT;
+    public DurabilityRequirement durability = DurabilityRequirement.DEFAULT;
     /** The page that has sent the request and may read the answer; null if no page has. */
     @Nullable
     String origin;
@@ -118,11 +122,6 @@ public final class HttpServerExchange extends PendingReply {
         return route().dialect();
     }
 
-    /** Whether the route accepts this kind of body. */
-    public boolean takes(HttpRoute.Body kind) {
-        return route().body() == kind;
-    }
-
     public QueryString query() {
         QueryString parsed = query;
         if (parsed == null) {
@@ -134,9 +133,7 @@ public final class HttpServerExchange extends PendingReply {
 
     /** The value of a header. The values of a repeated header are joined by commas. */
     public @Nullable String header(CharSequence name) {
-        String first = request.getHeader(name);
-        List<String> all = first == null ? List.of() : request.headers().getAll(name);
-        return all.size() > 1 ? String.join(", ", all) : first;
+        return RequestHeaderReader.joined(request, name);
     }
 
     /** The IP address of the client. Behind a trusted proxy it is the one that the proxy names. */
@@ -178,7 +175,7 @@ public final class HttpServerExchange extends PendingReply {
     public JsonObjectReader fields() {
         JsonObjectReader fields = body.size() == 0 ? JsonObjectReader.of(null) : JsonObjectReader.of(json());
         HttpRoute route = route();
-        return route.dialect() == ApiDialect.REST ? route.request().check(fields) : fields;
+        return route.dialect() == ApiDialect.REST ? fields.only(route.request()) : fields;
     }
 
     @Override
@@ -197,21 +194,15 @@ public final class HttpServerExchange extends PendingReply {
      * @throws SynapException INVALID_ARGUMENT if the user id is invalid
      */
     public OperationRequester requester() {
-        String id = request.getHeader(HeaderNames.REQUEST_ID);
-        String user = request.getHeader(HeaderNames.USER_ID);
-        if (user != null && !RequestIdGenerator.isValid(user)) {
-            throw JsonObjectReader.invalid("X-User-Id is 1 to 128 letters, digits and -_.:/+=@");
-        }
-        return new OperationRequester(id != null && RequestIdGenerator.isValid(id) ? id : "", user == null ? "" : user);
+        return RequestHeaderReader.requester(request);
     }
 
     @Override
     protected @Nullable String sentTraceparent() {
-        String sent = request.getHeader(HeaderNames.TRACEPARENT);
-        return sent == null || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1 ? null : sent;
+        return RequestHeaderReader.traceparent(request);
     }
 
-    HttpRoute route() {
+    public HttpRoute route() {
         return found().route();
     }
 
@@ -413,7 +404,7 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
-    protected void onDisconnect(Runnable action) {
+    public void onDisconnect(Runnable action) {
         // With HTTP/2, the stream of a request closes after each reply.
         request.response().closeHandler(closed -> {
             if (!request.response().ended()) {

@@ -10,6 +10,7 @@ import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.ArrayList;
 import java.util.Collections;

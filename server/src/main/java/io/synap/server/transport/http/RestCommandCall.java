@@ -1,22 +1,24 @@
 package io.synap.server.transport.http;
 
 import io.synap.engine.family.DataTypeStore;
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.RequestParameters;
-import io.synap.server.data.completion.OperationRequester;
+import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /** A command that arrived at a REST route. */
-final class RestCommandCall extends HttpCommandCall {
+public final class RestCommandCall extends HttpCommandCall {
     /** @param first the position of the command's first name among the variable parts */
-    RestCommandCall(HttpServerExchange exchange, int first) {
+    public RestCommandCall(HttpServerExchange exchange, int first) {
         super(exchange, first);
     }
 
@@ -32,7 +34,7 @@ final class RestCommandCall extends HttpCommandCall {
 
     @Override
     public RequestParameters arguments() {
-        return exchange.takes(HttpRoute.Body.NONE) ? exchange.query() : payload();
+        return exchange.route().body() == Route.Body.NONE ? exchange.query() : payload();
     }
 
     @Override
@@ -81,5 +83,10 @@ final class RestCommandCall extends HttpCommandCall {
     public void absent(String message) {
         exchange.missed();
         out().beginObject().name("error").text(message).endObject();
+    }
+
+    /** The body of a route that reads it while it arrives. */
+    public InputStream bodyStream() {
+        return exchange.body.stream();
     }
 }

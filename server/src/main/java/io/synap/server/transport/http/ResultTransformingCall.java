@@ -7,7 +7,7 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.ReplyScheduler;
-import io.synap.server.core.node.RequestHeapBudget;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.vertx.core.Vertx;
@@ -45,11 +45,6 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
     /** The result and every error of the exchange pass this call from here on. */
     protected final void answerExchange() {
         exchange.rewritten = this;
-    }
-
-    /** The scheme and the host by which the client has reached the server, for links. */
-    protected final String serverUrl() {
-        return LogRoutes.origin(exchange);
     }
 
     final void fail(ErrorCode code, String detail) {

@@ -1,8 +1,9 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.vertx.core.http.HttpMethod;
@@ -33,7 +34,7 @@ final class RouteTable {
     record Entry(
             HttpRoute route,
             RouteHandler handler,
-            HttpMetricsRecorder.RouteCounter counter,
+            HttpRouteMetrics counter,
             CommandSpec command,
             CommandMetricsRecorder.Counter commandCounter) {}
 
@@ -67,7 +68,7 @@ final class RouteTable {
         }
     }
 
-    RouteTable(List<HttpRoute> routes, CommandExecutor commands, HttpMetricsRecorder metrics) {
+    RouteTable(List<HttpRoute> routes, CommandExecutor commands, HttpMetrics metrics) {
         for (HttpRoute route : routes) {
             add(new Entry(
                     route,
@@ -123,9 +124,9 @@ final class RouteTable {
         if (path.equals("/mcp/")) {
             return "/mcp";
         }
-        return path.startsWith(CompatibilityRoutes.PREFIX) || !path.startsWith(API + "/")
+        return path.startsWith(Route.PREFIX) || !path.startsWith(API + "/")
                 ? path
-                : CompatibilityRoutes.PREFIX + path.substring(API.length());
+                : Route.PREFIX + path.substring(API.length());
     }
 
     /** Finds the route and stores the positions of its variable parts; null if there is none. */

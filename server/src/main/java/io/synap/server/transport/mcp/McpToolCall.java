@@ -11,8 +11,8 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.analysis.tokenbudget.DetailTier;
-import io.synap.analysis.tokenbudget.LlmTokenEstimator;
+import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.LlmTokenEstimator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.value.JsonObjectReader;
@@ -46,7 +46,7 @@ final class McpToolCall extends ResultTransformingCall {
 
     private final JsonRpcRequest request;
     private final McpTool tool;
-    private final McpMetricsRecorder metrics;
+    private final McpToolMetrics metrics;
     private McpToolInput input;
     private JsonObjectReader payload = JsonObjectReader.of(null);
 
@@ -54,7 +54,7 @@ final class McpToolCall extends ResultTransformingCall {
             HttpServerExchange exchange,
             JsonRpcRequest request,
             McpTool tool,
-            McpMetricsRecorder metrics,
+            McpToolMetrics metrics,
             McpSettings settings) {
         super(exchange);
         this.request = request;

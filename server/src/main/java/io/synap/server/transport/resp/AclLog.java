@@ -1,16 +1,17 @@
 package io.synap.server.transport.resp;
 
-import io.synap.analysis.parse.CharScanner;
+import io.synap.extension.text.TextTruncation;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.MissingGrantException;
-import io.synap.server.core.security.PermissionDomain;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
 /** The latest refusals of commands and logins on connections of the Redis protocol, for ACL LOG. Thread-safe. */
-final class AclLog {
+public final class AclLog {
     private static final int ENTRIES_MAX = 128;
     private static final int TEXT_CHARS_MAX = 1024;
 
@@ -33,11 +34,11 @@ final class AclLog {
         }
         RespClientState client = connection.client();
         String context = inScript ? "lua" : client.transaction() != null ? "multi" : "toplevel";
-        add(connection, new Refusal(reason, context, object, CharScanner.cut(client.user(), TEXT_CHARS_MAX)));
+        add(connection, new Refusal(reason, context, object, TextTruncation.cut(client.user(), TEXT_CHARS_MAX)));
     }
 
-    void loginFailed(RespConnection connection, String user) {
-        add(connection, new Refusal("auth", "toplevel", "AUTH", CharScanner.cut(user, TEXT_CHARS_MAX)));
+    public void loginFailed(RespConnection connection, String user) {
+        add(connection, new Refusal("auth", "toplevel", "AUTH", TextTruncation.cut(user, TEXT_CHARS_MAX)));
     }
 
     private void add(RespConnection connection, Refusal refusal) {
@@ -45,7 +46,7 @@ final class AclLog {
         add(
                 refusal,
                 loop.node().clock().millis(),
-                RespClientCommands.describe(connection, loop.access().now()));
+                RespClientListEntry.describe(connection, loop.access().now()));
     }
 
     private synchronized void add(Refusal refusal, long now, String client) {
@@ -60,7 +61,7 @@ final class AclLog {
         }
     }
 
-    synchronized void clear() {
+    public synchronized void clear() {
         oldestFirst.clear();
     }
 
@@ -69,7 +70,7 @@ final class AclLog {
     }
 
     /** Replies with the latest entries, newest first. */
-    void write(RespReplyEncoder reply, long countMax, long nowMillis) {
+    public void write(RespReplyEncoder reply, long countMax, long nowMillis) {
         List<Entry> entries = latest(countMax);
         reply.array(entries.size());
         for (Entry entry : entries) {

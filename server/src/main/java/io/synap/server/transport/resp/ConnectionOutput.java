@@ -7,6 +7,10 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.DuplexChannel;
+import io.synap.server.transport.resp.codec.ReplyPart;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
+import io.synap.server.transport.resp.limit.PendingOutputQueue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +26,6 @@ final class ConnectionOutput {
     private final RespClientState client;
     private @Nullable PendingOutputQueue held;
     private boolean unflushed;
-    private long written;
 
     ConnectionOutput(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
         this.loop = loop;
@@ -89,15 +92,9 @@ final class ConnectionOutput {
     }
 
     private void sent(long bytes) {
-        written += bytes;
         client.sent(bytes);
         loop.metrics().sent(bytes);
         loop.counts().sentBytes += bytes;
-    }
-
-    /** The size of everything that the channel has received. */
-    long written() {
-        return written;
     }
 
     boolean isUnflushed() {

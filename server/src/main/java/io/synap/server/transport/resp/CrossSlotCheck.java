@@ -4,20 +4,18 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.data.script.ScriptFlag;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import io.synap.server.transport.resp.key.RespKeyArguments;
 
 /**
  * Redis Cluster's rule that the keys of a command, a transaction or a script have one slot. It applies to clients that
  * {@link RespClientState#isClusterAware}; for others the keys only have to be in one group. Stateless.
  */
-final class CrossSlotCheck {
+public final class CrossSlotCheck {
     /** In place of a slot, for no keys. */
-    static final int NONE = -1;
+    public static final int NONE = -1;
 
     /** In place of a slot, for keys in more than one. */
-    static final int SEVERAL = -2;
+    public static final int SEVERAL = -2;
 
     private CrossSlotCheck() {}
 
@@ -34,9 +32,9 @@ final class CrossSlotCheck {
         }
         int slot = of(command, arguments);
         if (transaction != null && !transaction.hasFailed()) {
-            if (RespTransactionCommands.isExec(command)) {
+            if (command.isExec()) {
                 slot = transaction.slot();
-            } else if (RespTransactionCommands.isQueued(client, command)) {
+            } else if (command.isQueued(client)) {
                 transaction.slot(both(transaction.slot(), slot));
             }
         }
@@ -50,18 +48,9 @@ final class CrossSlotCheck {
         return new SynapException(ErrorCode.CROSS_SLOT, "Keys in request don't hash to the same slot");
     }
 
-    /**
-     * Whether all commands of a script must use one slot.
-     *
-     * @param flags null for a script without a shebang
-     */
-    static boolean appliesTo(@Nullable Set<ScriptFlag> flags) {
-        return flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
-    }
-
     /** The slot of the keys of a command. */
-    static int of(RespCommandEntry command, RespArguments arguments) {
-        return (int) RespIntrospectionCommands.foldKeys(
+    public static int of(RespCommandEntry command, RespArguments arguments) {
+        return (int) RespKeyArguments.foldKeys(
                 command.spec().keys(),
                 arguments,
                 0,
@@ -70,7 +59,7 @@ final class CrossSlotCheck {
     }
 
     /** The slot of two sets of keys together. */
-    static int both(int one, int other) {
+    public static int both(int one, int other) {
         if (one == NONE || one == other) {
             return other;
         }

@@ -3,8 +3,8 @@ package io.synap.server.transport.resp;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LeaderTracker.Server;
 import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.topology.LeaderTracker.Server;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.ContextInternal;
@@ -20,9 +20,12 @@ import org.slf4j.LoggerFactory;
  * Forwards whole connections from a member of a cluster to its leader. Confined to one event loop.
  *
  * <p>A connection is forwarded with the first command that the leader has to execute. The leader learns the client's
- * address, its credentials and the state of the connection first, see {@link RespReplicationCommands}.
+ * address, its credentials and the state of the connection first, see {@code RespReplicationCommands}.
  */
-final class RespLeaderForwarder {
+public final class RespLeaderForwarder {
+    /** The option of REPLCONF with which a member of the cluster forwards a connection. */
+    public static final String FORWARDED = "SYNAP-RELAY";
+
     private static final Logger LOG = LoggerFactory.getLogger(RespLeaderForwarder.class);
     private static final String OK = "+OK\r\n";
     private static final int ANSWER_BYTES_MAX = 512;
@@ -91,7 +94,7 @@ final class RespLeaderForwarder {
         List<List<String>> commands = new ArrayList<>();
         commands.add(List.of(
                 "REPLCONF",
-                RespReplicationCommands.FORWARDED,
+                FORWARDED,
                 leader.token(),
                 state.address(),
                 state.isResp3() ? "3" : "2",

@@ -1,15 +1,16 @@
 package io.synap.server.transport.sse;
 
+import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.HeapLimit;
-import io.synap.server.transport.http.ContentTypes;
-import io.synap.server.transport.http.HeaderNames;
 import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.RouteHandler;
 import io.synap.server.transport.http.SubscriptionPrechecks;
 import io.synap.server.transport.http.SubscriptionTransport;
+import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ public final class SseRoutes implements SubscriptionTransport {
 
     private final SseStreamRegistry streams;
 
-    public SseRoutes(Loop loop, SseLimits limits, SseMetricsRecorder metrics) {
+    public SseRoutes(Loop loop, SseLimits limits, SseStreamMetrics metrics) {
         streams = new SseStreamRegistry(loop.timers(), loop.commands(), limits, metrics);
     }
 
@@ -37,16 +38,12 @@ public final class SseRoutes implements SubscriptionTransport {
     }
 
     private void add(List<HttpRoute> all, SubscriptionRoute path) {
-        HttpRoute route = HttpRoute.get(path.template(), handler(path))
-                .command(path.command(), path.about())
-                .answersAs(MEDIA)
-                .inDialect(path.dialect())
-                .changing()
-                .behind(exchange -> {
-                    SubscriptionPrechecks.connect(exchange, path);
-                    return true;
-                });
-        HttpRoute own = path.query().isEmpty() ? route : route.query(path.query());
+        Route route = path.route().answersAs(MEDIA).changing();
+        HttpRoute own = new HttpRoute(path.command(), route, handler(path)).behind(exchange -> {
+            SubscriptionPrechecks.connect(exchange, path);
+            return true;
+        });
+
         for (int i = 0; i < all.size(); i++) {
             HttpRoute other = all.get(i);
             if (other.covers(own) && own.covers(other) && other.dialect() == own.dialect()) {

@@ -1,7 +1,7 @@
 package io.synap.server.transport.sse;
 
 import io.synap.engine.family.DataTypeStore;
-import io.synap.server.core.dispatch.ApiDialect;
+import io.synap.protocol.command.ApiDialect;
 import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.value.JsonObjectReader;
@@ -10,7 +10,7 @@ import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.transport.http.HttpCommandCall;
 import io.synap.server.transport.http.HttpServerExchange;
-import io.synap.server.transport.http.QueryString;
+import io.synap.server.transport.http.header.QueryString;
 import java.util.List;
 
 /** The arguments of a request for events, from the path, the query and {@code Last-Event-ID}. */

@@ -1,11 +1,11 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandSpec;
-import io.synap.server.core.command.FieldSchema;
-import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
 import io.synap.server.core.dispatch.ConnectionEventSink;
@@ -20,8 +20,8 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.transport.http.HttpServerExchange;
-import io.synap.server.transport.http.QueryString;
 import io.synap.server.transport.http.SubscriptionPrechecks;
+import io.synap.server.transport.http.header.QueryString;
 import io.vertx.core.MultiMap;
 import org.jspecify.annotations.Nullable;
 

@@ -2,13 +2,15 @@ package io.synap.server.transport.websocket;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.LimitHitCounter;
-import io.synap.server.core.node.ConnectionBufferBudget;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.transport.http.HttpRoute;
@@ -39,7 +41,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private static final String PREFIX = "/api/v1";
 
     private final Loop loop;
-    private final WebSocketMetricsRecorder metrics;
+    private final WebSocketCounters metrics;
     private final WebSocketSettings settings;
     private final ConnectionBufferBudget budget;
     /** The first is the default. */
@@ -56,7 +58,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     /** @param budget limits the buffers of the connections of all event loops */
     public WebSocketEndpoint(
-            Loop loop, WebSocketSettings settings, ConnectionBufferBudget budget, WebSocketMetricsRecorder metrics) {
+            Loop loop, WebSocketSettings settings, ConnectionBufferBudget budget, WebSocketCounters metrics) {
         this.loop = loop;
         this.codecs = List.of(new JsonCodec(isMember()), new ProtoCodec());
         this.metrics = metrics;
@@ -71,22 +73,24 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         List<HttpRoute> routes = new ArrayList<>();
         add(
                 routes,
-                HttpRoute.get("/ws", exchange -> upgrade(exchange, null, FieldSchema.NONE, false))
-                        .command("server.connect", "Commands and subscriptions."));
+                new HttpRoute(
+                        "server.connect",
+                        Route.get("/ws").about("Commands and subscriptions."),
+                        exchange -> upgrade(exchange, null, FieldSchema.NONE, false)));
         if (settings.echo()) {
             add(
                     routes,
-                    HttpRoute.get("/ws/echo", exchange -> upgrade(exchange, null, FieldSchema.NONE, true))
-                            .command("server.connect", "Sends back each message."));
+                    new HttpRoute(
+                            "server.connect",
+                            Route.get("/ws/echo").about("Sends back each message."),
+                            exchange -> upgrade(exchange, null, FieldSchema.NONE, true)));
         }
         for (SubscriptionRoute path : paths) {
             if (path.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query = FieldSchema.of((path.query() + " credit?:integer").strip());
+                FieldSchema query = path.query().and(CommonFields.CREDIT.optional());
                 add(
                         routes,
-                        HttpRoute.get(path.template(), exchange -> upgrade(exchange, path, query, false))
-                                .command(path.command(), path.about())
-                                .inDialect(path.dialect())
+                        new HttpRoute(path.command(), path.route(), exchange -> upgrade(exchange, path, query, false))
                                 .behind(exchange -> isKnown(exchange, path, query)));
             }
         }
@@ -154,7 +158,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return budget;
     }
 
-    WebSocketMetricsRecorder metrics() {
+    WebSocketCounters metrics() {
         return metrics;
     }
 

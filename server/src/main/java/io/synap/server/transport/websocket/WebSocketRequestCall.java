@@ -1,9 +1,9 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SessionId;
-import io.synap.server.core.dispatch.ApiDialect;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
@@ -13,10 +13,10 @@ import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.completion.OperationRequester;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

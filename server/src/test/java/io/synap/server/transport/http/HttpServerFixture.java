@@ -1,10 +1,10 @@
 package io.synap.server.transport.http;
 
-import io.synap.analysis.store.RedactionSettings;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.extension.redaction.RedactionSettings;
 import io.synap.protocol.HashSlots;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.log.WriteAheadLog;
@@ -18,8 +18,8 @@ import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
-import io.synap.server.core.node.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.performance.FakePerformanceProbe;
@@ -34,25 +34,29 @@ import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.pubsub.PubSubLimits;
-import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
 import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.stream.RoomSubscriberCounts;
-import io.synap.server.data.stream.RoomSubscriptionContext;
 import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
-import io.synap.server.lifecycle.LogAnalysisWiring;
+import io.synap.server.lifecycle.ExtensionWiring;
 import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.lifecycle.mcp.McpLogTools;
+import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.TrustedProxies;
+import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
 import io.synap.server.transport.mcp.McpRoutes;
 import io.synap.server.transport.mcp.McpSettings;
+import io.synap.server.transport.mcp.McpToolMetrics;
 import io.synap.server.transport.resp.RespTestServer;
 import io.synap.server.transport.sse.SseLimits;
-import io.synap.server.transport.sse.SseMetricsRecorder;
 import io.synap.server.transport.sse.SseRoutes;
+import io.synap.server.transport.sse.SseStreamMetrics;
 import io.synap.server.transport.websocket.WebSocketEndpoint;
-import io.synap.server.transport.websocket.WebSocketMetricsRecorder;
+import io.synap.server.transport.websocket.WebSocketMetrics;
 import io.synap.server.transport.websocket.WebSocketSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -97,14 +101,14 @@ final class HttpServerFixture implements AutoCloseable {
     static final SlowSubscriberLimits CHANNELS = new SlowSubscriberLimits(100, 64 * 1024, false);
 
     final FakeAdmin admin = new FakeAdmin();
-    final PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+    final PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
     private final Vertx vertx = TestEventLoops.start();
     private final StorageEngine engine;
     private final DataNode node;
     private final @Nullable NodePersistence kept;
     private final DelayedQuorum.@Nullable OfNode majority;
     private final ChangeFeed feed;
-    private final LogAnalysisWiring logs;
+    private final ExtensionWiring logs;
     private final HttpApiServer edge;
     private boolean stopped;
     private final HttpClient client =
@@ -257,6 +261,7 @@ final class HttpServerFixture implements AutoCloseable {
         CommandServices services = services(node, control, feed, admin, pubSub, logs);
         logs.open(services, AuditLog.NONE, vertx, false);
         McpLongPollRegistry waits = new McpLongPollRegistry();
+        OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
         HttpApiServer.Setup setup = new HttpApiServer.Setup(
                 "127.0.0.1",
                 0,
@@ -267,18 +272,19 @@ final class HttpServerFixture implements AutoCloseable {
                 proxies,
                 services,
                 limits,
-                HttpMetricsRecorder.NONE,
+                new HttpMetrics(),
                 CommandMetricsRecorder.NONE,
                 new RequestIdGenerator(),
                 List.of(
-                        loop -> new SseRoutes(loop, events, SseMetricsRecorder.NONE),
+                        loop -> new SseRoutes(loop, events, new SseStreamMetrics()),
                         loop -> new McpRoutes(
                                 loop,
                                 "1.2.3",
-                                new McpSettings(true, "", RedactionSettings.DEFAULT),
-                                (_, _, _, _) -> {},
+                                new McpSettings(true, "", RedactionSettings.DEFAULT, () -> McpLogTools.CATALOGUE),
+                                new McpToolMetrics(),
                                 waits),
-                        loop -> new WebSocketEndpoint(loop, webSockets, buffers, WebSocketMetricsRecorder.NONE)),
+                        loop -> new WebSocketEndpoint(loop, webSockets, buffers, new WebSocketMetrics().newCounters()),
+                        _ -> openApi),
                 Math.max(events.stallMillis(), webSockets.stallMillis()));
         edge = join(HttpApiServer.start(vertx, setup));
     }
@@ -288,8 +294,8 @@ final class HttpServerFixture implements AutoCloseable {
                 1 << 20, 8L << 20, 64, 16 << 10, 64 << 10, headerMillis, bodyMillis, NEVER_MILLIS, 32 << 10);
     }
 
-    static LogAnalysisWiring logs(DataNode node) {
-        return new LogAnalysisWiring(SynapConfig.defaults(), node, Optional.empty());
+    static ExtensionWiring logs(DataNode node) {
+        return new ExtensionWiring(SynapConfig.defaults(), node, Optional.empty());
     }
 
     static CommandServices services(
@@ -298,7 +304,7 @@ final class HttpServerFixture implements AutoCloseable {
             ChangeFeed feed,
             ServerAdmin admin,
             PubSubService pubSub,
-            LogAnalysisWiring logs) {
+            ExtensionWiring logs) {
         return new CommandServices(
                 node,
                 control,

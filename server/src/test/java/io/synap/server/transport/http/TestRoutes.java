@@ -15,27 +15,28 @@ import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.pubsub.PubSubLimits;
-import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.lifecycle.family.CommandFamilies;
+import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import java.time.Clock;
 import java.util.List;
 import java.util.SplittableRandom;
 
 /** The routes and commands without a server. */
-final class TestRoutes {
+public final class TestRoutes {
     private TestRoutes() {}
 
     /** Those of an event loop, but for what WebSockets and server-sent events add. */
-    static List<HttpRoute> all() {
+    public static List<HttpRoute> all() {
         DataNode node = newNode();
         CommandExecutor loop = newLoop(node);
-        return new OpenApiRoutes().joinedWith(HttpRoutes.of(loop, families(node, loop)), "1.2.3");
+        return new OpenApiRoutes("1.2.3")
+                .joinedWith(families(node, loop).routes().all(), List.of());
     }
 
     static List<SubscriptionRoute> livePaths() {
         DataNode node = newNode();
-        return families(node, newLoop(node)).livePaths();
+        return families(node, newLoop(node)).routes().subscriptions();
     }
 
     static CommandRegistry commands() {
@@ -46,7 +47,7 @@ final class TestRoutes {
     }
 
     private static CommandFamilies families(DataNode node, CommandExecutor loop) {
-        PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         ChangeFeed feed = new ChangeFeed(node, null, ChangeFeedLimits.DEFAULTS);
         return new CommandFamilies(
                 loop,

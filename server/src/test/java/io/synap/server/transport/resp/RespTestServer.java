@@ -16,16 +16,26 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.TestAccounts;
 import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.core.tracing.Tracing;
 import io.synap.server.data.pubsub.PubSubLimits;
-import io.synap.server.data.pubsub.PubSubMeter;
 import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.queue.QueueLimits;
+import io.synap.server.data.script.SharedScriptState;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.transport.resp.command.RespAdminOperations;
+import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.RespCommandMetrics;
+import io.synap.server.transport.resp.stats.RespCounter;
+import io.synap.server.transport.resp.stats.RespMetrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Clock;
@@ -36,7 +46,6 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -54,9 +63,10 @@ public final class RespTestServer implements AutoCloseable {
     private final DelayedQuorum.@Nullable OfNode majority;
     private final DataNode node;
     private final PubSubService pubSub;
+    private final RespCommandFamilies families;
     private final RespServer server;
     private final int port;
-    private final AtomicInteger bufferLimits = new AtomicInteger();
+    private final RespMetrics metrics = new RespMetrics();
 
     private RespTestServer(
             long memoryMax,
@@ -85,18 +95,11 @@ public final class RespTestServer implements AutoCloseable {
                 new SplittableRandom(1));
         RespSettings settings =
                 change.apply(RespSettings.defaults("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
-        pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), () -> PubSubMeter.NONE);
+        pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         LiveSettings live = new LiveSettings(SynapConfig.defaults());
+        families = families(node, pubSub, live);
         server = new RespServer(
-                vertx,
-                settings,
-                ListenerTls.NONE,
-                PeerTls.NONE,
-                node,
-                control,
-                pubSub,
-                new FakeAdmin(live, TestAccounts.of(node)),
-                () -> new FakeMetrics(bufferLimits));
+                vertx, settings, ListenerTls.NONE, PeerTls.NONE, node, control, families, () -> loopMetrics(metrics));
         live.onChange(changed -> server.change(new RespDynamicSettings(
                 changed.resp().connectionsMax(),
                 TimeUnit.SECONDS.toMillis(changed.resp().idleTimeoutSeconds()),
@@ -112,17 +115,25 @@ public final class RespTestServer implements AutoCloseable {
                 RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
                 node,
                 control,
-                pubSub,
-                new FakeAdmin(new LiveSettings(SynapConfig.defaults()), TestAccounts.of(node)));
+                families(node, pubSub, new LiveSettings(SynapConfig.defaults())));
         return (access, loop, bytesMax) ->
-                new InProcessRespExecutor(shared, new FakeMetrics(new AtomicInteger()), access, loop, bytesMax);
+                new InProcessRespExecutor(shared, loopMetrics(new RespMetrics()), access, loop, bytesMax);
     }
 
-    static RespTestServer start() {
+    private static RespCommandFamilies families(DataNode node, PubSubService pubSub, LiveSettings live) {
+        return new RespCommandFamilies(
+                StreamLimits.DEFAULTS,
+                new QueueLimits(1024 * 1024, 10_000),
+                pubSub,
+                new SharedScriptState(node),
+                new FakeAdmin(live, TestAccounts.of(node)));
+    }
+
+    public static RespTestServer start() {
         return start(settings -> settings);
     }
 
-    static RespTestServer start(UnaryOperator<RespSettings> change) {
+    public static RespTestServer start(UnaryOperator<RespSettings> change) {
         return new RespTestServer(0, engine -> null, change);
     }
 
@@ -148,7 +159,7 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** With one event loop, so that a published message has arrived when the publisher has its reply. */
-    static RespTestServer onOneLoop() {
+    public static RespTestServer onOneLoop() {
         return start(settings -> RespSettings.defaults(settings.host(), 0, 1, VALUE_BYTES_MAX));
     }
 
@@ -168,8 +179,7 @@ public final class RespTestServer implements AutoCloseable {
                 usual.pushBytesMax(),
                 usual.buffersBytesMax(),
                 usual.heldBatchesMax(),
-                usual.streams(),
-                usual.queues()));
+                usual.eventBytesMax()));
     }
 
     static RespTestServer withMemory(long memoryMax) {
@@ -177,11 +187,11 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** With a log; every reply waits until it is synced. */
-    static RespTestServer gated(Function<StorageEngine, @Nullable WriteAheadLog> openLog) {
+    public static RespTestServer gated(Function<StorageEngine, @Nullable WriteAheadLog> openLog) {
         return new RespTestServer(0, openLog, settings -> settings);
     }
 
-    static RespSettings withLimits(
+    public static RespSettings withLimits(
             RespSettings settings, RespLimits limits, int connectionsMax, long idleMillis, long outputMax) {
         RespDynamicSettings tuning = settings.tuning();
         return with(
@@ -205,7 +215,7 @@ public final class RespTestServer implements AutoCloseable {
                 buffersMax);
     }
 
-    static RespSettings withPushes(RespSettings settings, long pushBytesMax) {
+    public static RespSettings withPushes(RespSettings settings, long pushBytesMax) {
         return with(
                 settings,
                 settings.limits(),
@@ -237,8 +247,7 @@ public final class RespTestServer implements AutoCloseable {
                 pushBytesMax,
                 buffersMax,
                 settings.heldBatchesMax(),
-                settings.streams(),
-                settings.queues());
+                settings.eventBytesMax());
     }
 
     private static <T> T join(Future<T> future) {
@@ -248,11 +257,11 @@ public final class RespTestServer implements AutoCloseable {
                 .join();
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 
-    DataNode node() {
+    public DataNode node() {
         return node;
     }
 
@@ -260,16 +269,20 @@ public final class RespTestServer implements AutoCloseable {
         return Objects.requireNonNull(majority);
     }
 
-    PubSubService pubSub() {
+    public PubSubService pubSub() {
         return pubSub;
     }
 
     /** The number of connections that were closed because their buffers exceeded a limit. */
-    int bufferLimitsExceeded() {
-        return bufferLimits.get();
+    public int bufferLimitsExceeded() {
+        return Math.toIntExact(metrics.sum(RespCounter.BUFFER_LIMITS_EXCEEDED));
     }
 
-    RespServer server() {
+    public SharedScriptState scripts() {
+        return families.scripts();
+    }
+
+    public RespServer server() {
         return server;
     }
 
@@ -342,22 +355,7 @@ public final class RespTestServer implements AutoCloseable {
     }
 
     /** Counts what the tests check. */
-    private record FakeMetrics(AtomicInteger bufferLimits) implements RespCommandMetrics {
-        @Override
-        public void done(int commandIndex) {}
-
-        @Override
-        public void missed(int commandIndex) {}
-
-        @Override
-        public void failed(int commandIndex) {}
-
-        @Override
-        public void batch(int commands, long nanos, @Nullable RequestSpan span) {}
-
-        @Override
-        public void bufferLimitExceeded() {
-            bufferLimits.incrementAndGet();
-        }
+    private static RespCommandMetrics loopMetrics(RespMetrics transport) {
+        return new RespCommandMetrics(transport, new CommandMetrics(0, ""), Tracing.OFF);
     }
 }

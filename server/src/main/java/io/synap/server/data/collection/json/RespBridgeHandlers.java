@@ -2,13 +2,14 @@ package io.synap.server.data.collection.json;
 
 import io.synap.engine.family.DataTypeStore.Kind;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.table.RespCommandMapping;
-import io.synap.server.core.command.CollectionCommandCatalogue;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CommandFamily;
-import io.synap.server.core.command.CommandSpec;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -16,11 +17,10 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.LogFullException;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.node.IdempotentRequestExecutor;
-import io.synap.server.core.node.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.security.PermissionDomain;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -122,7 +122,7 @@ public final class RespBridgeHandlers {
             }
             new RespToJsonTranslator(out, row, arguments, scratch).write(value);
         };
-        long waitMillis = spec.waits() ? payload.integer("wait_ms", 0) : 0;
+        long waitMillis = spec.waits() ? payload.integer(CommonFields.WAIT_MS, 0) : 0;
         if (waitMillis > 0 && !access.isInTransaction()) {
             call.poll(Kind.KEY, arguments.keys(), waitMillis, (out, last) -> attempt(job, out, last, writer));
         } else {
@@ -183,7 +183,7 @@ public final class RespBridgeHandlers {
 
     List<byte[]> generalArguments(JsonObjectReader payload) {
         List<byte[]> arguments = new ArrayList<>();
-        payload.array("args", limits.batchMax())
+        payload.array(CollectionDescriptors.ARGS, limits.batchMax())
                 .forEach(each -> arguments.add(JsonToRespTranslator.value(each, scratch)));
         return arguments;
     }
@@ -201,7 +201,7 @@ public final class RespBridgeHandlers {
                     ErrorCode.NOT_SUPPORTED,
                     "'" + outer.name() + "' executes commands on data, not " + spec.redisName());
         }
-        if (CollectionCommandCatalogue.mayWrite(spec) && !outer.writes()) {
+        if (spec.mayWrite() && !outer.writes()) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, spec.redisName() + " can write; use redis.call");
         }
         return spec;

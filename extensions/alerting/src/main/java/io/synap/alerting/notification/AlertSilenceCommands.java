@@ -1,0 +1,114 @@
+package io.synap.alerting.notification;
+
+import static io.synap.alerting.descriptor.NotificationDescriptors.COMMENT;
+import static io.synap.alerting.descriptor.NotificationDescriptors.DURATION_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.ENDS_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.MATCHERS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.STARTS_MS;
+import static io.synap.logs.descriptor.LogFields.ID;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.descriptor.NotificationDescriptors;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+
+/** Creates, lists and deletes the silences of a project. Thread-safe. */
+final class AlertSilenceCommands {
+    private static final int SILENCES_MAX = 100;
+    private static final int ALL_SILENCES_MAX = 5000;
+    private static final long MILLIS_MAX = Duration.ofDays(366).toMillis();
+
+    private record Row(AlertSilence silence, String state) {}
+
+    private static final ListQuerySchema<Row> FIELDS = ListQuerySchema.<Row>of(
+                    "id", row -> row.silence().id())
+            .text("state", Row::state)
+            .text("comment", row -> row.silence().comment())
+            .time("starts_ms", row -> row.silence().startsMs())
+            .time("ends_ms", row -> row.silence().endsMs())
+            .searching("comment")
+            .orderedBy("ends_ms", true);
+
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+
+    AlertSilenceCommands(LogProjectStore store) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+    }
+
+    Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                NotificationDescriptors.CREATE_SILENCE,
+                request -> catalogue.exclusively(() -> create(request)),
+                NotificationDescriptors.LIST_SILENCES,
+                this::list,
+                NotificationDescriptors.DELETE_SILENCE,
+                this::delete);
+    }
+
+    private ExtensionReply create(ExtensionRequest request) {
+        String project = catalogue.project(request.project()).id();
+        long now = store.clock().millis();
+        if (request.has(ENDS_MS) == request.has(DURATION_MS)) {
+            throw ExtensionRequest.invalid("a silence needs either ends_ms or duration_ms");
+        }
+        long starts = request.integer(STARTS_MS, now, 0, now + MILLIS_MAX);
+        long from = Math.max(starts, now);
+        long ends = request.integer(
+                ENDS_MS, from + request.integer(DURATION_MS, 0, 1, MILLIS_MAX), from + 1, from + MILLIS_MAX);
+        AlertSilence silence = new AlertSilence(
+                project,
+                LogProjectStore.checkId(
+                        "silence", request.text(ID, UUID.randomUUID().toString())),
+                AlertArgumentParser.labels(request, MATCHERS, Map.of()),
+                starts,
+                ends,
+                request.line(COMMENT, ""));
+        catalogue.list(AlertSilence.KIND, project).stream()
+                .filter(each -> each.endsMs() <= now)
+                .forEach(ended -> catalogue.remove(AlertSilence.KIND, project, ended.id()));
+        AlertArgumentParser.checkFree(
+                catalogue, AlertSilence.KIND, project, silence.id(), SILENCES_MAX, ALL_SILENCES_MAX);
+        catalogue.put(AlertSilence.KIND, project, silence.id(), silence);
+        return ExtensionReply.of(json(new Row(silence, silence.state(now))));
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        long now = store.clock().millis();
+        return FIELDS.answer(
+                request,
+                catalogue
+                        .list(
+                                AlertSilence.KIND,
+                                catalogue.project(request.project()).id())
+                        .stream()
+                        .map(silence -> new Row(silence, silence.state(now))),
+                AlertSilenceCommands::json);
+    }
+
+    private ExtensionReply delete(ExtensionRequest request) {
+        String project = catalogue.project(request.project()).id();
+        String id = request.text(ID);
+        if (catalogue.find(AlertSilence.KIND, project, id).isEmpty()) {
+            throw new SynapException(ErrorCode.SILENCE_NOT_FOUND, "the project has no silence '" + id + "'");
+        }
+        catalogue.remove(AlertSilence.KIND, project, id);
+        return ExtensionReply.of(Map.of("id", id, "deleted", true));
+    }
+
+    private static ObjectNode json(Row row) {
+        return SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(row.silence()).put("state", row.state());
+    }
+}

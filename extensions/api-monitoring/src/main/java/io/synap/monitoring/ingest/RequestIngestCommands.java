@@ -1,0 +1,85 @@
+package io.synap.monitoring.ingest;
+
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.ingest.shipper.IngestHeapBudget;
+import io.synap.logs.ingest.shipper.IngestTextDecoder;
+import io.synap.logs.ingest.shipper.LogLineIngestCommands;
+import io.synap.logs.ingest.shipper.OtlpLogsProtocol;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.descriptor.RequestRecordDescriptors;
+import io.synap.monitoring.geo.GeoLocator;
+import io.synap.monitoring.request.HttpCapture;
+import io.synap.monitoring.request.RequestCounters;
+import io.synap.protocol.command.CommandSpec;
+import java.io.IOException;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+/** The commands that ingest request records. They share the heap budget with log ingestion. Thread-safe. */
+public final class RequestIngestCommands {
+    private final RequestCounters counters;
+    private final LogProjectStore store;
+    private final LogLineIngestCommands shippers;
+    private final GeoLocator geography;
+    private final HttpCapture.Sink captures;
+
+    public RequestIngestCommands(
+            LogProjectStore store,
+            RequestCounters counters,
+            LogLineIngestCommands shippers,
+            GeoLocator geography,
+            HttpCapture.Sink captures) {
+        this.counters = counters;
+        this.store = store;
+        this.shippers = shippers;
+        this.geography = geography;
+        this.captures = captures;
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                RequestRecordDescriptors.PUSH,
+                this::push,
+                RequestRecordDescriptors.OTLP,
+                LogLineIngestCommands.refusing(new OtlpLogsProtocol(), this::traces));
+    }
+
+    private ExtensionReply push(ExtensionRequest request) throws IOException {
+        return ExtensionReply.of(receive(
+                request,
+                "http",
+                (body, shipment) -> new RequestRecordJsonDecoder(
+                                shipment, geography, store.clock().millis())
+                        .read(IngestTextDecoder.contentType(request), body)));
+    }
+
+    private ExtensionReply traces(ExtensionRequest request) throws IOException {
+        RequestIngestBatch.Receipt receipt = receive(
+                request,
+                "otlp",
+                (body, shipment) -> new OtlpSpanDecoder(
+                                shipment, geography, store.clock().millis())
+                        .read(OtlpLogsProtocol.export(request, body)));
+        String message = receipt.rejected() == 0
+                ? ""
+                : receipt.rejected() + " spans were rejected; the first has index "
+                        + receipt.errors().getFirst().index() + ": "
+                        + receipt.errors().getFirst().message();
+        return OtlpLogsProtocol.answer(request, "rejectedSpans", receipt.rejected(), message);
+    }
+
+    private RequestIngestBatch.Receipt receive(
+            ExtensionRequest request, String protocol, BiConsumer<byte[], RequestIngestBatch> reader)
+            throws IOException {
+        String project = shippers.project(request);
+        geography.refresh();
+        try (IngestHeapBudget.Reservation heap = shippers.share(request)) {
+            RequestIngestBatch shipment =
+                    new RequestIngestBatch(heap, store.settings().redaction());
+            reader.accept(shippers.payload(request, heap).bytes(), shipment);
+            return shipment.commit(store, counters, project, protocol, captures);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package io.synap.monitoring.replay;
+
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.ID;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.ORDER_BY;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectDefinition;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.monitoring.descriptor.ReplayDescriptors;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Lists, shows, deletes and replays snapshots, and sets which a project keeps. Thread-safe. */
+public final class RequestReplayCommands {
+    private final ReplayCounters counters;
+    private final ReplaySettings settings;
+    private final LogProjectStore store;
+    private final RequestSnapshotStore snapshots;
+    private final RequestReplayer replayer;
+
+    public RequestReplayCommands(
+            LogProjectStore store,
+            ReplaySettings settings,
+            ReplayCounters counters,
+            RequestSnapshotStore snapshots,
+            OutboundTransport outboundTransport) {
+        this.settings = settings;
+        this.counters = counters;
+        this.store = store;
+        this.snapshots = snapshots;
+        this.replayer = new RequestReplayer(settings, outboundTransport);
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                ReplayDescriptors.LIST, this::list,
+                ReplayDescriptors.GET,
+                        request -> ExtensionReply.of(
+                                snapshots.get(id(request, Permission.READ)).json()),
+                ReplayDescriptors.DELETE, this::delete,
+                ReplayDescriptors.SEND, this::send,
+                ReplayDescriptors.GET_SETTINGS, request -> settings(request.project()),
+                ReplayDescriptors.CONFIGURE_COMMAND, this::configure);
+    }
+
+    private static String id(ExtensionRequest request, Permission right) {
+        request.caller().require(right, RequestSnapshotStore.projectOf(request.text(ID)));
+        return request.text(ID);
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        Stream<LogProjectDefinition> projects = request.has(PROJECT)
+                ? Stream.of(store.catalogue().project(request.project()))
+                : store.catalogue().list(MetadataStore.PROJECTS).stream()
+                        .filter(each ->
+                                each.deletedMillis() == 0 && request.caller().may(Permission.READ, each.id()));
+        if (List.of("query", "body", "response_body").contains(request.text(ORDER_BY, ""))) {
+            throw ExtensionRequest.invalid("snapshots cannot be ordered by their query or their bodies");
+        }
+        // The filters come first, so that the rows of the page do not keep their bodies on the heap.
+        Predicate<RequestSnapshot> filter = RequestSnapshot.FIELDS.filter(request.arguments());
+        ObjectNode paging = request.arguments().deepCopy().retain("order_by", "order", "limit", "offset", "cursor");
+        try (ListHeap heap = new ListHeap(request)) {
+            return RequestSnapshot.FIELDS.answer(
+                    new ExtensionRequest(paging, request.headers(), request.body(), request.caller(), request.heap()),
+                    projects.flatMap(project -> snapshots.all(project.id()))
+                            .filter(filter)
+                            .map(heap::keep),
+                    RequestSnapshot::summary);
+        }
+    }
+
+    /** Counts what a list keeps for the heap of requests: all ids, and the summaries up to the end of its page. */
+    private static final class ListHeap implements AutoCloseable {
+        private static final int ID_BYTES = 128;
+
+        private final ExtensionRequest.Heap heap;
+        private int summariesLeft;
+        private long takenBytes;
+
+        ListHeap(ExtensionRequest request) {
+            heap = request.heap();
+            summariesLeft = ListQuerySchema.offset(request) + ListQuerySchema.limit(request);
+        }
+
+        RequestSnapshot keep(RequestSnapshot row) {
+            long bytes = ID_BYTES + (summariesLeft-- > 0 ? row.heapBytes() : 0);
+            if (!heap.take(bytes)) {
+                throw new SynapException(
+                        ErrorCode.OVERLOADED,
+                        "the server has no memory for this list; retry later, add a filter, or page with the cursor");
+            }
+            takenBytes += bytes;
+            return row.withoutContent();
+        }
+
+        @Override
+        public void close() {
+            heap.refund(takenBytes);
+        }
+    }
+
+    private ExtensionReply delete(ExtensionRequest request) {
+        String id = id(request, Permission.CONFIGURE);
+        snapshots.remove(id);
+        request.caller().audit("replay.deleted", Map.of("project", RequestSnapshotStore.projectOf(id), "snapshot", id));
+        return ExtensionReply.of(
+                SnakeCaseJson.MAPPER.createObjectNode().put("id", id).put("deleted", true));
+    }
+
+    private ExtensionReply send(ExtensionRequest request) {
+        Map<String, String> facts = new HashMap<>();
+        try {
+            String project = RequestSnapshotStore.projectOf(request.text(ID));
+            facts.put("project", project);
+            facts.put("snapshot", request.text(ID));
+            request.caller().requireReplay(project);
+            ObjectNode result = replayer.replay(
+                    snapshots.get(id(request, Permission.READ)),
+                    RequestCapturePolicy.of(store, project),
+                    request,
+                    HttpRedactor.of(store, settings),
+                    facts);
+            (result.at("/comparison/same_structure").asBoolean() ? counters.same : counters.different).increment();
+            request.caller().audit("replay.sent", facts);
+            return ExtensionReply.of(result);
+        } catch (SynapException failure) {
+            boolean wasTried = failure.code() == ErrorCode.REPLAY_FAILED;
+            (wasTried ? counters.failed : counters.refused).increment();
+            facts.put("reason", HttpRedactor.of(store, settings).field("", String.valueOf(failure.getMessage())));
+            request.caller().audit(wasTried ? "replay.failed" : "replay.refused", facts);
+            throw failure;
+        }
+    }
+
+    private ExtensionReply configure(ExtensionRequest request) {
+        String project = request.project();
+        if (request.has(TARGET)) {
+            // The replays of others go there, with the secrets that they put in.
+            request.caller().requireReplay(project);
+            if (!request.text(TARGET).isEmpty()) {
+                var _ = new ReplayTargetAllowlist(settings).base(request.text(TARGET));
+            }
+        }
+        var _ = store.catalogue().exclusively(() -> {
+            RequestCapturePolicy policy = RequestCapturePolicy.of(
+                            store, store.catalogue().project(project).id())
+                    .changed(request);
+            store.catalogue().put(RequestCapturePolicy.KIND, project, "", policy);
+            return policy;
+        });
+        return settings(project);
+    }
+
+    private ExtensionReply settings(String project) {
+        return ExtensionReply.of(SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("project", project)
+                .<ObjectNode>setAll(
+                        SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(RequestCapturePolicy.of(store, project)))
+                .set("statistics", snapshots.statistics(project)));
+    }
+}

@@ -1,0 +1,255 @@
+package io.synap.extension.command;
+
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.extension.command.ExtensionFields.TO;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.text.TextTruncation;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A call of a {@link CommandSpec}. The server has refused arguments that the command does not take. Confined to one thread.
+ *
+ * @param arguments from the path, the query and the body; those of a path or a query are strings
+ * @param headers of an HTTP request, with names in lower case
+ * @param body as it was sent, possibly compressed; empty for a JSON body. For
+ *     a body of the kind BYTES, {@code readAllBytes} makes no copy
+ */
+public record ExtensionRequest(
+        ObjectNode arguments, Map<String, String> headers, InputStream body, Caller caller, Heap heap) {
+    /** The client of a request, with its permissions. Thread-safe. */
+    public interface Caller {
+        boolean may(Permission right, String project);
+
+        /** @throws SynapException NO_PERMISSION */
+        void require(Permission right, String project);
+
+        default boolean mayReadRoom(String room) {
+            return false;
+        }
+
+        /** @throws SynapException NO_PERMISSION, unless it may read this room of streams */
+        default void requireRoom(String room) {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
+        /** @throws SynapException NO_PERMISSION, also for a room that belongs to the server */
+        default void requireTargetRoom(Permission right, String room) {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
+        /** @throws SynapException NO_PERMISSION, unless it may send the snapshots of this project to other hosts */
+        default void requireReplay(String project) {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
+        default boolean mayQueue(Permission right, String queue) {
+            return false;
+        }
+
+        /** @throws SynapException NO_PERMISSION */
+        default void requireQueue(Permission right, String queue) {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
+        /** @throws SynapException NO_PERMISSION, unless it may administer the server */
+        default void requireAdministrator() {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
+        /** @throws SynapException NO_PERMISSION, unless it may read the metrics of the server */
+        default void requireMetrics() {
+            throw new SynapException(ErrorCode.NO_PERMISSION);
+        }
+
+        /** The name of its user; empty if it has none. */
+        default String user() {
+            return "";
+        }
+
+        /** Its IP address; empty if it is in the server's process. */
+        default String address() {
+            return "";
+        }
+
+        /** Whether nobody waits for the answer any more. Only a command that is public or {@link CommandSpec#waits} learns that. */
+        default boolean isGone() {
+            return false;
+        }
+
+        /**
+         * Adds an event with its user and address to the audit log.
+         *
+         * @param type such as {@code share.created}
+         * @param details never secrets
+         */
+        default void audit(String type, Map<String, String> details) {}
+
+        default CompletionNotifier.Recipient recipient() {
+            return CompletionNotifier.Recipient.NOBODY;
+        }
+
+        /**
+         * Reports the end of a long operation to the rooms of the user and the request.
+         *
+         * @param type such as {@code upload}
+         */
+        void completed(String type, boolean succeeded, Map<String, Object> data);
+    }
+
+    /** The heap that the server has for the requests of all its commands. Thread-safe. */
+    public interface Heap {
+        /** False if there is not enough. */
+        boolean take(long bytes);
+
+        void refund(long bytes);
+    }
+
+    /** The name under which {@link #headers} has the method of a request to a route, as in HTTP/2. */
+    public static final String METHOD = ":method";
+
+    /** The same for the scheme and the host that the client has asked for, such as {@code https://example.com}. */
+    public static final String ORIGIN = ":origin";
+
+    public static SynapException invalid(String message) {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
+    }
+
+    public String project() {
+        return text(PROJECT);
+    }
+
+    /** The project in the arguments, or else in the header of Loki's clients; empty if the request names none. */
+    public String namedProject() {
+        return text(PROJECT, header("x-scope-orgid"));
+    }
+
+    /** Empty if the request does not have it. */
+    public String header(String name) {
+        return headers.getOrDefault(name, "");
+    }
+
+    /** Such as GET or HEAD; empty for a call by name. */
+    public String method() {
+        return header(METHOD);
+    }
+
+    /** Whether it came to a route, so that the answer can be other than JSON. */
+    public boolean isRouted() {
+        return !method().isEmpty();
+    }
+
+    /** The address of a path of this server, for people. It is the path alone if neither the settings nor the request tell more. */
+    public String link(LinkSettings settings, String path) {
+        return (settings.publicUrl().isEmpty() ? header(ORIGIN) : settings.publicUrl()) + path;
+    }
+
+    public boolean has(Field field) {
+        return arguments.hasNonNull(field.name());
+    }
+
+    public String text(Field field) {
+        JsonNode value = arguments.path(field.name());
+        if (!value.isTextual()) {
+            throw invalid(field + (has(field) ? " must be a string" : " is missing"));
+        }
+        return value.textValue();
+    }
+
+    public String text(Field field, String otherwise) {
+        return has(field) ? text(field) : otherwise;
+    }
+
+    /** Within the range that the field declares. */
+    public long integer(Field field, long otherwise) {
+        return integer(field, otherwise, field.min(), field.max());
+    }
+
+    public long integer(Field field, long otherwise, long min, long max) {
+        if (!has(field)) {
+            return otherwise;
+        }
+        String wanted = field + " must be an integer from " + min + " to " + max;
+        long value;
+        try {
+            value = Long.parseLong(arguments.get(field.name()).asText());
+        } catch (NumberFormatException other) {
+            throw invalid(wanted);
+        }
+        if (value < min || value > max) {
+            throw invalid(wanted);
+        }
+        return value;
+    }
+
+    /** A time in milliseconds since 1970, which can also be written as text. */
+    public long time(Field field, long otherwise) {
+        return has(field)
+                ? FilterableField.millis(
+                        field.name(), arguments.get(field.name()).asText())
+                : otherwise;
+    }
+
+    /** @throws SynapException INVALID_ARGUMENT, unless {@code from} is before {@code to} */
+    public void checkRange() {
+        if (time(FROM, Long.MIN_VALUE) >= time(TO, Long.MAX_VALUE)) {
+            throw invalid("from must be before to");
+        }
+    }
+
+    /** False if the request does not have it. */
+    public boolean flag(Field field) {
+        return has(field)
+                && switch (arguments.get(field.name()).asText("?")) {
+                    case "", "true", "1" -> true;
+                    case "false", "0" -> false;
+                    default -> throw invalid(field + " must be true or false");
+                };
+    }
+
+    /** A short text without line breaks. */
+    public String line(Field field, String otherwise) {
+        return checkLine(field.name(), text(field, otherwise));
+    }
+
+    public static String checkLine(String name, String text) {
+        if (!TextTruncation.line(text).equals(text)) {
+            throw invalid(name + " must be one line of at most 240 bytes, without control characters");
+        }
+        return text;
+    }
+
+    /** One of some words. */
+    public String choice(Field field, String otherwise, List<String> words) {
+        String word = text(field, otherwise);
+        if (!words.contains(word)) {
+            throw invalid(field + " must be one of " + String.join(", ", words));
+        }
+        return word;
+    }
+
+    /** An array of different short texts. */
+    public List<String> texts(Field field, List<String> otherwise, int max) {
+        if (!has(field)) {
+            return otherwise;
+        }
+        JsonNode given = arguments.path(field.name());
+        if (!given.isArray() || given.size() > max || !given.valueStream().allMatch(JsonNode::isTextual)) {
+            throw invalid(field + " must be an array of at most " + max + " strings");
+        }
+        return given.valueStream()
+                .map(each -> checkLine(field.name(), each.asText()))
+                .distinct()
+                .toList();
+    }
+}

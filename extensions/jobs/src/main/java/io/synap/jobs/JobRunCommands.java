@@ -1,0 +1,186 @@
+package io.synap.jobs;
+
+import static io.synap.jobs.descriptor.JobRunDescriptors.CAUSATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.DELAY_MS;
+import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.KEY;
+import static io.synap.jobs.descriptor.JobRunDescriptors.NOTE;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PROGRESS;
+import static io.synap.jobs.descriptor.JobRunDescriptors.RECEIPT;
+import static io.synap.jobs.descriptor.JobRunDescriptors.RESULT;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.queue.StoredMessage;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import io.synap.jobs.descriptor.JobRunDescriptors;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** Starts jobs, takes their progress, and shows their history. Thread-safe. */
+final class JobRunCommands {
+    private static final int PAYLOAD_BYTES_MAX = 256 << 10;
+    private static final int RESULT_BYTES_MAX = 4 << 10;
+    private static final Duration DELAY_MAX = Duration.ofDays(365);
+    private static final List<String> WITHOUT_READ = List.of("id", "type", "queue");
+    private static final ListQuerySchema<JobRun> FIELDS = ListQuerySchema.of("id", JobRun::id)
+            .text("type", JobRun::type)
+            .ranked("status", JobRun.STATUSES, run -> run.state().status())
+            .text("schedule", JobRun::schedule)
+            .time("tick_ms", JobRun::tickMs)
+            .integer("attempts", run -> run.state().attempts())
+            .time("created_ms", JobRun::createdMs)
+            .time("started_ms", run -> run.state().startedMs())
+            .time("ended_ms", run -> run.state().endedMs())
+            .text("last_error", run -> run.state().error())
+            .text(JobRun.CORRELATION, JobRun::correlationId)
+            .text(JobRun.CAUSATION, JobRun::causationId)
+            .searching("id", "type", "last_error")
+            .orderedBy("created_ms", true);
+
+    private final LogProjectStore store;
+    private final JobStore jobStore;
+    private final JobRunHistory runs;
+
+    JobRunCommands(LogProjectStore store, JobStore jobStore, JobRunHistory runs) {
+        this.store = store;
+        this.jobStore = jobStore;
+        this.runs = runs;
+    }
+
+    Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                JobRunDescriptors.RUN,
+                        request -> jobStore.with(contents -> start(
+                                contents,
+                                request,
+                                JobTypeRegistry.named(contents, request, Permission.WRITE),
+                                "",
+                                limited(request, PAYLOAD, PAYLOAD_BYTES_MAX))),
+                JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)),
+                JobRunDescriptors.LIST_RUNS, this::list,
+                JobRunDescriptors.GET_RUN, request -> jobStore.with(contents -> get(contents, request)));
+    }
+
+    /** An argument of any type; an empty object if the request does not have it. */
+    static JsonNode limited(ExtensionRequest request, Field field, int bytesMax) {
+        JsonNode value =
+                request.has(field) ? request.arguments().path(field.name()) : SnakeCaseJson.MAPPER.createObjectNode();
+        if (SnakeCaseJson.write(value).length > bytesMax) {
+            throw ExtensionRequest.invalid(field + " has at most " + bytesMax + " bytes as JSON");
+        }
+        return value;
+    }
+
+    /** @param schedule empty for none */
+    ExtensionReply start(
+            JobStore.Contents contents, ExtensionRequest request, JobType type, String schedule, JsonNode payload) {
+        MaintenanceJobs.check(type, payload);
+        String id = request.has(KEY) ? type.id() + ":" + key(request) : "job-" + UUID.randomUUID();
+        CompletionNotifier.Recipient recipient = request.caller().recipient();
+        String given = TextTruncation.line(request.header("x-correlation-id"));
+        PendingJob.Cause cause = new PendingJob.Cause(
+                schedule,
+                0,
+                request.line(CORRELATION_ID, given.isEmpty() ? recipient.requestId() : given),
+                request.line(CAUSATION_ID, recipient.requestId()),
+                recipient);
+        long now = store.clock().millis();
+        long due = now + request.integer(DELAY_MS, 0, 0, DELAY_MAX.toMillis());
+        Optional<JobRun> known = contents.find(JobRun.class, id);
+        if (known.isPresent()) {
+            return ExtensionReply.of(
+                    200, JobReplyFilter.to(request, type.id(), known.get().json(), WITHOUT_READ));
+        }
+        var _ = runs.requireCapacity(contents, type);
+        runs.publish(contents, type, List.of(PendingJob.of(id, type.id(), payload, cause, now, due)), List.of());
+        return ExtensionReply.of(contents.find(JobRun.class, id).orElseThrow().json());
+    }
+
+    private static String key(ExtensionRequest request) {
+        if (!LogProjectStore.isId(request.text(KEY))) {
+            throw ExtensionRequest.invalid(
+                    "key has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
+        }
+        return request.text(KEY);
+    }
+
+    private ExtensionReply report(JobStore.Contents contents, ExtensionRequest request) {
+        JobType type = JobTypeRegistry.named(contents, request, Permission.READ);
+        if (type.runsInServer()) {
+            throw new SynapException(ErrorCode.JOB_REFUSED, "the server executes the jobs of this type itself");
+        }
+        String receipt = request.text(RECEIPT);
+        if (!receipt.matches("\\d{1,18}-\\d{1,10}")) {
+            throw ExtensionRequest.invalid("receipt must be that of a delivery, such as 17-1");
+        }
+        long percent = request.integer(PROGRESS, -1, 0, 100);
+        String note = TextTruncation.line(request.text(NOTE, ""));
+        JsonNode result = limited(request, RESULT, RESULT_BYTES_MAX);
+        // The queue refuses the receipt of a worker that has lost the job.
+        var _ = Caller.await(store.client()
+                .command(
+                        "queue.extend",
+                        Arguments.none()
+                                .text("queue", type.queue())
+                                .text("receipt", receipt)
+                                .integer("lease_ms", type.timeoutMs())));
+        StoredMessage message = runs.peek(type, ProjectRooms.part(receipt, 0))
+                .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
+                .message();
+        if (JobRunHistory.of(contents, type, message).isEmpty() && runs.freeRuns(contents, type) <= 0) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED, "the history follows no further jobs until some have ended");
+        }
+        JobRun present = runs.present(contents, type, message);
+        JobRun.State state = present.state();
+        JobRun run = present.with(state.reported(
+                percent < 0 ? state.progress() : (int) percent, request.has(NOTE) ? note : state.note()));
+        List<JobStore.Item> beside = new ArrayList<>(List.of(JobRunTracker.counted(contents, run)));
+        if (request.has(RESULT)) {
+            beside.add(new JobStore.Result(run.id(), result));
+        }
+        runs.save(contents, type, List.of(run), beside);
+        return ExtensionReply.of(run.json());
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        List<JobRun> readable = jobStore.with(contents -> contents.list(JobType.class).stream()
+                .filter(type -> request.caller().mayQueue(Permission.READ, type.queue()))
+                .flatMap(type ->
+                        Stream.of(JobStore.Group.values()).flatMap(group -> contents.runs(type.id(), group).stream()))
+                .toList());
+        return FIELDS.answer(request, readable.stream(), JobRun::json);
+    }
+
+    private static ExtensionReply get(JobStore.Contents contents, ExtensionRequest request) {
+        JobRun run = contents.find(JobRun.class, request.text(ID))
+                .filter(found -> request.caller().mayQueue(Permission.READ, JobType.queue(found.type())))
+                .orElseThrow(() -> new SynapException(ErrorCode.JOB_NOT_FOUND, "the history has no job with this id"));
+        ObjectNode json = run.json();
+        contents.result(run.id()).ifPresent(result -> json.set("result", result));
+        return ExtensionReply.of(json);
+    }
+}

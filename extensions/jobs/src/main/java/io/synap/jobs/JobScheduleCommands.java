@@ -1,0 +1,258 @@
+package io.synap.jobs;
+
+import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
+import static io.synap.jobs.descriptor.JobRunDescriptors.SCHEDULE;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.COUNT;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.CRON;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.FROM;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.JITTER_MS;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.LATE_MS_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.TIME_ZONE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.PAUSED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.jobs.descriptor.JobScheduleDescriptors;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Creates, lists, changes, pauses and deletes schedules. Thread-safe. */
+final class JobScheduleCommands {
+    private static final int SCHEDULES_MAX = 1000;
+    private static final int OF_TYPE_MAX = 100;
+    private static final int PAYLOAD_BYTES_MAX = 8 << 10;
+    private static final int TIMES_MAX = 100;
+    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+    private static final long TIME_MAX = Instant.parse("9000-01-01T00:00:00Z").toEpochMilli();
+    /** A schedule that is further ahead of the clock has run while the clock was wrong. */
+    private static final Duration AHEAD_MAX = Duration.ofHours(3);
+
+    private static final List<String> WITHOUT_READ = List.of("id", "type", "paused");
+    private static final ListQuerySchema<JobSchedule> FIELDS = ListQuerySchema.of("id", JobSchedule::id)
+            .text("type", JobSchedule::type)
+            .text("time_zone", JobSchedule::timeZone)
+            .flag("paused", JobSchedule::paused)
+            .time("next_ms", JobScheduleCommands::next)
+            .time("created_ms", JobSchedule::createdMs)
+            .searching("id", "type");
+
+    private final LogProjectStore store;
+    private final JobStore jobStore;
+    private final JobScheduler scheduler;
+    private final JobRunCommands runs;
+    private final Runnable changed;
+
+    JobScheduleCommands(
+            LogProjectStore store, JobStore jobStore, JobScheduler scheduler, JobRunCommands runs, Runnable changed) {
+        this.store = store;
+        this.jobStore = jobStore;
+        this.scheduler = scheduler;
+        this.runs = runs;
+        this.changed = changed;
+    }
+
+    Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                JobScheduleDescriptors.CREATE_SCHEDULE, request -> jobStore.with(contents -> create(contents, request)),
+                JobScheduleDescriptors.LIST_SCHEDULES, this::list,
+                JobScheduleDescriptors.GET_SCHEDULE,
+                        request -> jobStore.with(
+                                contents -> ExtensionReply.of(json(named(contents, request, ID, Permission.READ)))),
+                JobScheduleDescriptors.UPDATE_SCHEDULE,
+                        request ->
+                                update(request, before -> request.has(PAUSED) ? request.flag(PAUSED) : before.paused()),
+                JobScheduleDescriptors.DELETE_SCHEDULE,
+                        request -> jobStore.with(
+                                contents -> delete(contents, named(contents, request, ID, Permission.CONFIGURE))),
+                JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true),
+                JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false),
+                JobScheduleDescriptors.RUN_SCHEDULE, request -> jobStore.with(contents -> run(contents, request)),
+                JobScheduleDescriptors.GET_TIMES, this::times);
+    }
+
+    /** A schedule of a type that the caller may not use at all is not found. */
+    private JobSchedule named(JobStore.Contents contents, ExtensionRequest request, Field field, Permission right) {
+        String id = LogProjectStore.checkId("schedule", request.text(field));
+        JobSchedule schedule = scheduler
+                .find(contents, id)
+                .filter(found -> Stream.of(Permission.READ, right)
+                        .anyMatch(each -> request.caller().mayQueue(each, JobType.queue(found.type()))))
+                .orElseThrow(
+                        () -> new SynapException(ErrorCode.SCHEDULE_NOT_FOUND, "no schedule has the id '" + id + "'"));
+        JobTypeRegistry.find(contents, schedule.type()).require(request.caller(), right);
+        return schedule;
+    }
+
+    private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
+        JobType type = JobTypeRegistry.named(contents, request, Permission.CONFIGURE);
+        String id = LogProjectStore.checkId("schedule", request.text(ID));
+        if (scheduler.find(contents, id).isPresent()) {
+            throw new SynapException(ErrorCode.SCHEDULE_EXISTS, "a schedule has the id '" + id + "' already");
+        }
+        List<JobSchedule> all = scheduler.all(contents);
+        if (all.size() >= SCHEDULES_MAX
+                || all.stream().filter(each -> each.type().equals(type.id())).count() >= OF_TYPE_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "a type of job has at most " + OF_TYPE_MAX + " schedules, and a server " + SCHEDULES_MAX);
+        }
+        scheduler.requireCapacity(contents);
+        JobSchedule blank =
+                JobSchedule.of(id, type.id(), request.text(CRON), store.clock().millis());
+        return ExtensionReply.of(json(save(contents, blank, request, request.flag(PAUSED))));
+    }
+
+    private ExtensionReply update(ExtensionRequest request, Predicate<JobSchedule> paused) {
+        return jobStore.with(contents -> {
+            JobSchedule before = named(contents, request, ID, Permission.CONFIGURE);
+            JobSchedule saved = save(contents, before, request, paused.test(before));
+            return ExtensionReply.of(JobReplyFilter.to(request, saved.type(), json(saved), WITHOUT_READ));
+        });
+    }
+
+    private JobSchedule save(JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
+        JobType type = JobTypeRegistry.find(contents, before.type());
+        if (!paused || request.has(PAYLOAD)) {
+            // Its ticks publish for the caller.
+            type.require(request.caller(), Permission.WRITE);
+        }
+        JsonNode payload = JobRunCommands.limited(request, PAYLOAD, PAYLOAD_BYTES_MAX);
+        MaintenanceJobs.check(type, payload);
+        JobSchedule given = new JobSchedule(
+                before.id(),
+                before.type(),
+                request.text(CRON, before.cron()),
+                request.text(TIME_ZONE, before.timeZone()),
+                request.has(PAYLOAD) ? new String(SnakeCaseJson.write(payload), UTF_8) : before.payload(),
+                request.integer(JITTER_MS, before.jitterMs(), 0, DAY_MILLIS),
+                request.choice(MISSED, before.missed(), JobSchedule.POLICIES),
+                (int) request.integer(MISSED_MAX, before.missedMax(), 1, 1000),
+                request.integer(LATE_MS_MAX, before.lateMsMax(), 1000, DAY_MILLIS),
+                paused,
+                before.createdMs(),
+                before.position());
+        long now = store.clock().millis();
+        var _ = firing(given.ticks(), now);
+        long after = before.position().afterMs();
+        if (before.paused()
+                || !given.cron().equals(before.cron())
+                || !given.timeZone().equals(before.timeZone())) {
+            boolean isUnused = contents.find(JobSchedule.class, before.id()).isEmpty();
+            after = isUnused || after > now + AHEAD_MAX.toMillis() ? now : Math.max(after, now);
+        }
+        JobSchedule schedule = given.after(after, paused);
+        var _ = contents.commit(List.of(schedule), List.of());
+        changed.run();
+        return schedule;
+    }
+
+    private static CronExpression firing(CronExpression cron, long afterMillis) {
+        if (cron.next(afterMillis) == CronExpression.NEVER) {
+            throw ExtensionRequest.invalid("cron never fires: no such day and time exists in its time zone");
+        }
+        return cron;
+    }
+
+    private static ExtensionReply delete(JobStore.Contents contents, JobSchedule schedule) {
+        if (Stream.of(BuiltInJobType.values()).anyMatch(each -> each.name().equals(schedule.id()))) {
+            throw new SynapException(ErrorCode.JOB_REFUSED, "a default schedule stays; pause it instead");
+        }
+        contents.remove(JobSchedule.class, schedule.id());
+        return ExtensionReply.of(Map.of("id", schedule.id(), "deleted", true));
+    }
+
+    private ExtensionReply run(JobStore.Contents contents, ExtensionRequest request) {
+        JobSchedule schedule = named(contents, request, ID, Permission.WRITE);
+        return runs.start(
+                contents,
+                request,
+                JobTypeRegistry.find(contents, schedule.type()),
+                schedule.id(),
+                schedule.payloadJson());
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        return FIELDS.answer(
+                request,
+                jobStore.with(scheduler::all).stream()
+                        .filter(each -> request.caller().mayQueue(Permission.READ, JobType.queue(each.type()))),
+                this::json);
+    }
+
+    private ExtensionReply times(ExtensionRequest request) {
+        if (request.has(SCHEDULE) == request.has(CRON) || (request.has(SCHEDULE) && request.has(TIME_ZONE))) {
+            throw ExtensionRequest.invalid("a request has either schedule, or cron with an optional time_zone");
+        }
+        long now = store.clock().millis();
+        JobSchedule schedule = request.has(SCHEDULE)
+                ? jobStore.with(contents -> named(contents, request, SCHEDULE, Permission.READ))
+                : JobSchedule.of("", "", request.text(CRON), now);
+        String zone = request.text(TIME_ZONE, schedule.timeZone());
+        long from = request.time(FROM, Math.max(now, schedule.position().afterMs()));
+        if (from < 0 || from > TIME_MAX) {
+            throw ExtensionRequest.invalid("from must be between the years 1970 and 9000");
+        }
+        ArrayNode times = SnakeCaseJson.MAPPER.createArrayNode();
+        firing(CronExpression.of(schedule.cron(), zone), from)
+                .ticks(from, CronExpression.NEVER)
+                .limit(request.integer(COUNT, 5, 1, TIMES_MAX))
+                .forEach(tick -> times.addObject()
+                        .put("tick_ms", tick)
+                        .put(
+                                "local",
+                                ISO_OFFSET_DATE_TIME.format(
+                                        Instant.ofEpochMilli(tick).atZone(ZoneId.of(zone))))
+                        .put("due_ms", schedule.due(tick)));
+        return ExtensionReply.of(Map.of("times", times));
+    }
+
+    private static long next(JobSchedule schedule) {
+        return schedule.paused() ? 0 : schedule.position().nextMs();
+    }
+
+    private ObjectNode json(JobSchedule schedule) {
+        return JobReplyFilter.compact(SnakeCaseJson.MAPPER
+                        .createObjectNode()
+                        .put("id", schedule.id())
+                        .put("type", schedule.type())
+                        .put("cron", schedule.cron())
+                        .put("time_zone", schedule.timeZone())
+                        .put("jitter_ms", schedule.jitterMs())
+                        .put("missed", schedule.missed())
+                        .put("missed_max", schedule.missedMax())
+                        .put("late_ms_max", schedule.lateMsMax())
+                        .put("paused", schedule.paused())
+                        .put("created_ms", schedule.createdMs())
+                        .put("next_ms", JobReplyFilter.orNull(next(schedule)))
+                        .put(
+                                "last_tick_ms",
+                                JobReplyFilter.orNull(schedule.position().lastTickMs()))
+                        .put(
+                                "last_missed_ms",
+                                JobReplyFilter.orNull(schedule.position().lastMissedMs()))
+                        .put("last_error", scheduler.error(schedule)))
+                .set("payload", schedule.payloadJson());
+    }
+}

@@ -1,0 +1,182 @@
+package io.synap.jobs;
+
+import static io.synap.jobs.descriptor.JobTypeDescriptors.ATTEMPTS_MAX;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.BACKOFF_MS;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.CONCURRENCY;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.DESCRIPTION;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.HANDLER;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.SECRET;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.TIMEOUT_MS;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.queue.QueueStats;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.http.WebhookClient;
+import io.synap.extension.http.WebhookSignature;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.jobs.descriptor.JobTypeDescriptors;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Creates, lists, changes and deletes job types. Thread-safe. */
+final class JobTypeCommands {
+    static final Duration TIMEOUT_MAX = Duration.ofHours(12);
+
+    private static final int TYPES_MAX = 200;
+    private static final int CONCURRENCY_MAX = 16;
+    /** They are parts of routes. */
+    private static final Set<String> RESERVED = Set.of("runs", "schedules", "times");
+
+    private static final List<String> WITHOUT_READ = List.of("type", "queue");
+    private static final ListQuerySchema<JobType> FIELDS = ListQuerySchema.of("type", JobType::id)
+            .text("handler", JobType::handler)
+            .text("description", JobType::description)
+            .time("created_ms", JobType::createdMs)
+            .searching("type", "description");
+
+    private final JobCounters counters;
+    private final LogProjectStore store;
+    private final JobStore jobStore;
+    private final JobRunHistory runs;
+    private final WebhookClient webhooks;
+
+    JobTypeCommands(
+            LogProjectStore store,
+            JobCounters counters,
+            JobStore jobStore,
+            JobRunHistory runs,
+            WebhookClient webhooks) {
+        this.counters = counters;
+        this.store = store;
+        this.jobStore = jobStore;
+        this.runs = runs;
+        this.webhooks = webhooks;
+    }
+
+    Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                JobTypeDescriptors.CREATE_TYPE, request -> jobStore.with(contents -> create(contents, request)),
+                JobTypeDescriptors.LIST, this::list,
+                JobTypeDescriptors.GET_TYPE,
+                        request -> ExtensionReply.of(json(
+                                jobStore.with(contents -> JobTypeRegistry.named(contents, request, Permission.READ)))),
+                JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.with(contents -> update(contents, request)),
+                JobTypeDescriptors.DELETE_TYPE,
+                        request -> jobStore.with(contents ->
+                                delete(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE))));
+    }
+
+    private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
+        String id = LogProjectStore.checkId("type of job", request.text(TYPE));
+        request.caller().requireQueue(Permission.CONFIGURE, JobType.queue(id));
+        String handler = request.choice(HANDLER, "", List.of(JobType.WORKER, JobType.WEBHOOK));
+        List<JobType> all = JobTypeRegistry.all(contents);
+        if (RESERVED.contains(id) || all.stream().anyMatch(type -> type.id().equals(id))) {
+            throw new SynapException(ErrorCode.ID_TAKEN, "the name '" + id + "' of a type of job is taken");
+        }
+        if (all.size() >= TYPES_MAX) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " types of jobs");
+        }
+        String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
+        ObjectNode json = json(
+                save(contents, JobType.of(id, handler, "", secret, store.clock().millis()), request));
+        return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
+    }
+
+    private ExtensionReply update(JobStore.Contents contents, ExtensionRequest request) {
+        JobType type = save(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE), request);
+        return ExtensionReply.of(JobReplyFilter.to(request, type.id(), json(type), WITHOUT_READ));
+    }
+
+    private JobType save(JobStore.Contents contents, JobType before, ExtensionRequest request) {
+        boolean isWebhook = before.handler().equals(JobType.WEBHOOK);
+        if (!isWebhook && (request.has(URL) || request.has(SECRET) || request.has(CONCURRENCY))) {
+            throw ExtensionRequest.invalid("url, secret and concurrency are only for the handler webhook");
+        }
+        JobType type = new JobType(
+                before.id(),
+                before.handler(),
+                request.line(DESCRIPTION, before.description()),
+                isWebhook ? WebhookClient.url(request.text(URL, before.url())) : "",
+                request.text(SECRET, before.secret()),
+                (int) request.integer(ATTEMPTS_MAX, before.attemptsMax(), 1, 100),
+                request.integer(BACKOFF_MS, before.backoffMs(), 10, 3_600_000),
+                request.integer(TIMEOUT_MS, before.timeoutMs(), 100, TIMEOUT_MAX.toMillis()),
+                (int) request.integer(CONCURRENCY, before.concurrency(), 1, CONCURRENCY_MAX),
+                before.createdMs());
+        if (isWebhook) {
+            var _ = WebhookSignature.key(type.secret());
+            webhooks.check(URI.create(type.url()));
+        }
+        runs.configure(type);
+        var _ = contents.commit(List.of(type), List.of());
+        return type;
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        return FIELDS.answer(
+                request,
+                jobStore.with(JobTypeRegistry::all).stream()
+                        .filter(type -> request.caller().mayQueue(Permission.READ, type.queue())),
+                this::json);
+    }
+
+    /** The type goes last, so that the command can be repeated after a crash. */
+    private ExtensionReply delete(JobStore.Contents contents, JobType type) {
+        if (type.handler().equals(JobType.BUILT_IN)) {
+            throw new SynapException(ErrorCode.JOB_REFUSED, "a built-in type stays; pause its schedule instead");
+        }
+        if (contents.list(JobSchedule.class).stream()
+                .anyMatch(each -> each.type().equals(type.id()))) {
+            throw new SynapException(ErrorCode.JOB_REFUSED, "the type has schedules; delete them first");
+        }
+        ProjectRooms.unless(
+                ErrorCode.QUEUE_NOT_FOUND,
+                () -> store.client().queues().blocking().delete(type.queue()));
+        for (JobStore.Group group : JobStore.Group.values()) {
+            contents.remove(List.copyOf(contents.runs(type.id(), group)));
+        }
+        contents.remove(JobStore.Seen.class, type.id());
+        contents.remove(JobType.class, type.id());
+        counters.forget(type.id());
+        return ExtensionReply.of(Map.of("type", type.id(), "deleted", true));
+    }
+
+    private ObjectNode json(JobType type) {
+        Optional<QueueStats> queue = runs.stats(type);
+        return JobReplyFilter.compact(SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("type", type.id())
+                .put("handler", type.handler())
+                .put("description", type.description())
+                .put("queue", type.queue())
+                .put("url", WebhookClient.shown(type.url()))
+                .put("attempts_max", type.attemptsMax())
+                .put("backoff_ms", type.backoffMs())
+                .put("timeout_ms", type.timeoutMs())
+                .put("concurrency", type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
+                .put("created_ms", JobReplyFilter.orNull(type.createdMs()))
+                .put("paused", queue.flatMap(stats -> stats.settings().paused()).orElse(false))
+                .put(
+                        "waiting",
+                        queue.map(stats -> stats.depth() - stats.inFlight()).orElse(0L))
+                .put("running", queue.map(QueueStats::inFlight).orElse(0L))
+                .put("completed", queue.map(stats -> stats.counts().acked()).orElse(0L))
+                .put("dead_letters", queue.map(QueueStats::deadLetters).orElse(0L)));
+    }
+}

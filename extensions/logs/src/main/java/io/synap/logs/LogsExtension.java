@@ -1,0 +1,101 @@
+package io.synap.logs;
+
+import static io.synap.extension.storage.StorageTrait.ACTIVATES;
+import static io.synap.extension.storage.StorageTrait.BACKLOG_SHARE;
+import static io.synap.extension.storage.StorageTrait.COPIED_TO_HEAP;
+import static io.synap.extension.storage.StorageTrait.RESULTS;
+import static io.synap.extension.storage.StorageTrait.SECRET;
+import static io.synap.extension.storage.StorageTrait.STATE_SHARE;
+
+import io.synap.extension.Extension;
+import io.synap.extension.ExtensionContext;
+import io.synap.extension.ExtensionService;
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.storage.StorageTrait;
+import io.synap.logs.descriptor.AiProviderDescriptors;
+import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.logs.descriptor.AssistantDescriptors;
+import io.synap.logs.descriptor.BenchmarkDescriptors;
+import io.synap.logs.descriptor.ClassificationDescriptors;
+import io.synap.logs.descriptor.ExportDescriptors;
+import io.synap.logs.descriptor.FileUploadDescriptors;
+import io.synap.logs.descriptor.FindingDescriptors;
+import io.synap.logs.descriptor.KnowledgeDescriptors;
+import io.synap.logs.descriptor.LogIngestDescriptors;
+import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.descriptor.LogSourceDescriptors;
+import io.synap.logs.descriptor.LokiDescriptors;
+import io.synap.logs.descriptor.PatternDescriptors;
+import io.synap.logs.descriptor.ProjectDescriptors;
+import io.synap.logs.descriptor.ShareLinkDescriptors;
+import io.synap.logs.descriptor.TicketDescriptors;
+import io.synap.logs.export.share.ShareLinkPages;
+import io.synap.logs.query.loki.LokiApi;
+import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.error.ErrorCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Log analysis, and the projects in which the other extensions keep their data. Stateless. */
+public final class LogsExtension implements Extension {
+    @Override
+    public List<CommandSpec> commands() {
+        return Stream.of(
+                        ProjectDescriptors.ALL,
+                        FileUploadDescriptors.ALL,
+                        LogIngestDescriptors.ALL,
+                        LogSourceDescriptors.ALL,
+                        PatternDescriptors.ALL,
+                        ClassificationDescriptors.ALL,
+                        KnowledgeDescriptors.ALL,
+                        LogSearchDescriptors.ALL,
+                        LokiDescriptors.ALL,
+                        FindingDescriptors.ALL,
+                        AnalysisDescriptors.ALL,
+                        TicketDescriptors.ALL,
+                        ExportDescriptors.ALL,
+                        ShareLinkDescriptors.ALL,
+                        AiProviderDescriptors.ALL,
+                        AssistantDescriptors.ALL,
+                        BenchmarkDescriptors.ALL)
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    @Override
+    public Map<String, Set<StorageTrait>> reservedNames() {
+        return Map.of(
+                "catalogue", Set.of(ACTIVATES, SECRET, COPIED_TO_HEAP),
+                "shares", Set.of(SECRET),
+                "input", Set.of(BACKLOG_SHARE),
+                "records", Set.of(RESULTS),
+                "state", Set.of(STATE_SHARE, RESULTS));
+    }
+
+    @Override
+    public List<ExtensionMetrics> newMetrics() {
+        return List.of(new LogAnalysisCounters());
+    }
+
+    @Override
+    public ExtensionService newService(ExtensionContext context) {
+        return new LogAnalysis(context);
+    }
+
+    @Override
+    public @Nullable ErrorBody errorBody(String command, ErrorCode code, String detail, boolean isPage) {
+        if (code.retryIsSafe() && command.equals(LogIngestDescriptors.BULK.name())) {
+            // rsyslog would drop its lines after JSON.
+            return new ErrorBody(detail + "\n", "");
+        }
+        if (command.startsWith(LokiApi.PREFIX)) {
+            // Grafana and logcli show the body as it is.
+            return new ErrorBody(detail + " (" + code.name() + ")\n", "");
+        }
+        return isPage ? new ErrorBody(ShareLinkPages.error(code, detail), ShareLinkPages.POLICY) : null;
+    }
+}

@@ -1,0 +1,115 @@
+package io.synap.logs.admin.benchmark;
+
+import static io.synap.logs.descriptor.BenchmarkDescriptors.CLIENTS;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.DURATION_MS;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.FAMILIES;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.ID;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.VALUE_BYTES;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.error.SynapClientException;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.BenchmarkDescriptors;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The commands of the built-in benchmark. Thread-safe. */
+public final class BuiltInBenchmarkCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(BuiltInBenchmarkCommands.class);
+
+    private final LogProjectStore store;
+    private final BenchmarkRunner runner;
+
+    public BuiltInBenchmarkCommands(LogProjectStore store) {
+        this.store = store;
+        this.runner = new BenchmarkRunner(store);
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                BenchmarkDescriptors.START, this::begin,
+                BenchmarkDescriptors.LIST,
+                        _ -> ExtensionReply.of(Map.of(
+                                "benchmarks",
+                                runner.runs().stream()
+                                        .map(BuiltInBenchmarkCommands::shown)
+                                        .toList())),
+                BenchmarkDescriptors.GET, request -> ExtensionReply.of(shown(find(request.text(ID)))),
+                BenchmarkDescriptors.REPORT, request -> BenchmarkHtmlReport.of(find(request.text(ID))),
+                BenchmarkDescriptors.CANCEL, this::cancel);
+    }
+
+    /** Removes the data of a run that a crash has ended. Does not wait. */
+    public void start() {
+        var _ = Thread.ofVirtual().name("synap-benchmark-leftovers").start(() -> {
+            try {
+                runner.removeLeftovers();
+            } catch (SynapException | SynapClientException failed) {
+                LOG.debug("the next start of a benchmark looks for the data of earlier ones: {}", failed.toString());
+            }
+        });
+    }
+
+    public void stop() {
+        runner.cancel(Duration.ofSeconds(1));
+    }
+
+    private ExtensionReply begin(ExtensionRequest request) {
+        BenchmarkRun run = new BenchmarkRun(
+                UUID.randomUUID().toString().substring(24),
+                BenchmarkRun.RUNNING,
+                store.clock().millis(),
+                families(request),
+                (int) request.integer(CLIENTS, 1),
+                (int) request.integer(VALUE_BYTES, 64, 1, BenchmarkWorkload.VALUE_BYTES_MAX),
+                request.integer(DURATION_MS, 2000),
+                List.of(),
+                null);
+        runner.start(run);
+        request.caller().audit("benchmark.started", Map.of("benchmark", run.id()));
+        return ExtensionReply.of(shown(run));
+    }
+
+    private static List<String> families(ExtensionRequest request) {
+        if (!request.has(FAMILIES)) {
+            return BenchmarkWorkload.FAMILIES;
+        }
+        JsonNode given = request.arguments().get(FAMILIES.name());
+        List<String> names = given.valueStream().map(JsonNode::asText).toList();
+        if (!given.isArray() || names.isEmpty() || !BenchmarkWorkload.FAMILIES.containsAll(names)) {
+            throw ExtensionRequest.invalid(
+                    "'families' must be a list of some of " + String.join(", ", BenchmarkWorkload.FAMILIES));
+        }
+        return BenchmarkWorkload.FAMILIES.stream().filter(names::contains).toList();
+    }
+
+    private ExtensionReply cancel(ExtensionRequest request) {
+        String id = find(request.text(ID)).id();
+        runner.cancel(id, Duration.ofSeconds(5));
+        runner.removeLeftovers();
+        return ExtensionReply.of(shown(find(id)));
+    }
+
+    private BenchmarkRun find(String id) {
+        return runner.runs().stream()
+                .filter(run -> run.id().equals(id) || id.equals("latest"))
+                .findFirst()
+                .orElseThrow(() -> new SynapException(ErrorCode.BENCHMARK_NOT_FOUND));
+    }
+
+    private static ObjectNode shown(BenchmarkRun run) {
+        return SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(run).put("measures", BenchmarkRun.MEASURES);
+    }
+}

@@ -1,0 +1,272 @@
+package io.synap.logs.admin.project;
+
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.ProjectDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_BYTES;
+import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_MS;
+import static io.synap.logs.descriptor.ProjectDescriptors.TIME_ZONE;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.error.SynapClientException;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.ProjectDescriptors;
+import io.synap.logs.ingest.source.LogSourceSupervisor;
+import io.synap.logs.ingest.upload.FileUploadCommands;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.store.LogProjectDefinition;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.text.Normalizer;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** Creates, lists, changes and deletes projects. Thread-safe. */
+public final class ProjectCommands {
+    private static final int ID_CHARS_MAX = 64;
+    private static final int NAME_CHARS_MAX = 200;
+    private static final int DESCRIPTION_CHARS_MAX = 1000;
+    private static final long RETENTION_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
+    private static final long RETENTION_BYTES_MAX = 1L << 50;
+
+    private static final ListQuerySchema<LogProjectDefinition> FIELDS = ListQuerySchema.of(
+                    "id", LogProjectDefinition::id)
+            .text("name", LogProjectDefinition::name)
+            .text("description", LogProjectDefinition::description)
+            .text("time_zone", LogProjectDefinition::timeZone)
+            .integer("retention_ms", LogProjectDefinition::retentionMillis)
+            .integer("retention_bytes", LogProjectDefinition::retentionBytes)
+            .time("created_ms", LogProjectDefinition::createdMillis)
+            .time("updated_ms", LogProjectDefinition::updatedMillis)
+            .time("deleted_ms", LogProjectDefinition::deletedMillis)
+            .searching("id", "name", "description");
+
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+    private final LogSourceSupervisor sources;
+    private final FileUploadCommands files;
+    private final List<Consumer<String>> removalListeners = new CopyOnWriteArrayList<>();
+
+    public ProjectCommands(LogProjectStore store, LogSourceSupervisor sources, FileUploadCommands files) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        this.sources = sources;
+        this.files = files;
+    }
+
+    /** The listener gets the id of each project that is being removed, and removes its own data of that project. */
+    public void onRemoval(Consumer<String> listener) {
+        removalListeners.add(listener);
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.ofEntries(
+                Map.entry(ProjectDescriptors.CREATE_PROJECT, this::create),
+                Map.entry(ProjectDescriptors.LIST_PROJECTS, this::list),
+                Map.entry(
+                        ProjectDescriptors.GET_PROJECT,
+                        request -> ExtensionReply.of(json(catalogue.project(request.project())))),
+                Map.entry(ProjectDescriptors.UPDATE_PROJECT, this::update),
+                Map.entry(ProjectDescriptors.DELETE_PROJECT, request -> delete(request.project(), request.flag(HARD))),
+                Map.entry(ProjectDescriptors.RESTORE_PROJECT, this::restore),
+                Map.entry(
+                        ProjectDescriptors.STATS,
+                        request -> ExtensionReply.of(ProjectStatistics.of(store, request.project()))));
+    }
+
+    private ExtensionReply create(ExtensionRequest request) {
+        String id = request.has(ID) ? request.text(ID) : idOf(request.text(NAME, ""));
+        LogProjectDefinition project = changed(store.newProject(id), request);
+        request.caller().require(Permission.CONFIGURE, id);
+        return catalogue.exclusively(() -> {
+            Optional<LogProjectDefinition> other = catalogue.find(MetadataStore.PROJECTS, id, "");
+            if (other.isPresent()) {
+                throw new SynapException(
+                        ErrorCode.PROJECT_EXISTS,
+                        other.get().deletedMillis() == 0
+                                ? "a project has the id '" + id + "' already"
+                                : "a deleted project has the id '" + id + "'; restore it, or delete it with hard=true");
+            }
+            // A crash during an earlier request can have left some of the rooms.
+            new ProjectRooms(store.client(), id).delete();
+            store.save(project);
+            return ExtensionReply.of(json(project));
+        });
+    }
+
+    private ExtensionReply update(ExtensionRequest request) {
+        return catalogue.exclusively(() -> {
+            LogProjectDefinition project = changed(catalogue.project(request.project()), request);
+            store.save(project);
+            return ExtensionReply.of(json(project));
+        });
+    }
+
+    /** Removes a project with all it has, if it exists and passes the test. Nobody can restore it between the two. */
+    public synchronized boolean removeIf(String id, Predicate<LogProjectDefinition> isDue) {
+        boolean removes =
+                catalogue.find(MetadataStore.PROJECTS, id, "").filter(isDue).isPresent();
+        if (removes) {
+            var _ = delete(id, true);
+        }
+        return removes;
+    }
+
+    /** The item of the project goes last, so that the id stays taken and the command can be repeated after a crash. */
+    private synchronized ExtensionReply delete(String named, boolean hard) {
+        String id = catalogue.exclusively(() -> {
+            LogProjectDefinition project = hard ? alsoDeleted(named) : catalogue.project(named);
+            if (project.deletedMillis() == 0) {
+                catalogue.put(
+                        MetadataStore.PROJECTS,
+                        project.id(),
+                        "",
+                        deletedAt(project, store.clock().millis()));
+            }
+            return project.id();
+        });
+        files.cancelUploads(id);
+        sources.reconcile(id);
+        if (hard) {
+            removalListeners.forEach(listener -> listener.accept(id));
+            new ProjectRooms(store.client(), id).delete();
+            // One by one, so that other projects can use the metadata store meanwhile.
+            catalogue
+                    .list(UploadedFileMetadata.KIND, id)
+                    .forEach(file -> catalogue.remove(UploadedFileMetadata.KIND, id, file.id()));
+            catalogue.removeAll(id);
+        }
+        return ExtensionReply.of(SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", id)
+                .put("deleted", true)
+                .put("removed", hard));
+    }
+
+    private synchronized ExtensionReply restore(ExtensionRequest request) {
+        LogProjectDefinition project = alsoDeleted(request.project());
+        if (project.deletedMillis() == 0) {
+            return ExtensionReply.of(json(project));
+        }
+        ProjectRooms rooms = new ProjectRooms(store.client(), project.id());
+        try {
+            List.of(rooms.input(), rooms.records(), rooms.state()).forEach(rooms.rooms()::info);
+        } catch (SynapClientException failed) {
+            throw failed.is(ErrorCode.ROOM_NOT_FOUND)
+                    ? new SynapException(
+                            ErrorCode.PROJECT_NOT_FOUND,
+                            "the project is partly removed; delete it with hard=true again")
+                    : failed;
+        }
+        LogProjectDefinition restored = deletedAt(project, 0);
+        catalogue.put(MetadataStore.PROJECTS, restored.id(), "", restored);
+        sources.reconcile(restored.id());
+        return ExtensionReply.of(json(restored));
+    }
+
+    private LogProjectDefinition alsoDeleted(String id) {
+        return catalogue.find(MetadataStore.PROJECTS, id, "").orElseGet(() -> catalogue.project(id));
+    }
+
+    private LogProjectDefinition deletedAt(LogProjectDefinition project, long millis) {
+        return new LogProjectDefinition(
+                project.id(),
+                project.name(),
+                project.description(),
+                project.timeZone(),
+                project.retentionMillis(),
+                project.retentionBytes(),
+                project.createdMillis(),
+                store.clock().millis(),
+                millis);
+    }
+
+    /** "Café Shop (EU)" becomes {@code cafe-shop-eu}. */
+    private static String idOf(String name) {
+        String id = Normalizer.normalize(limited("name", name, NAME_CHARS_MAX), Normalizer.Form.NFD)
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("\\p{M}", "")
+                .replaceAll("[^a-z0-9._]+", "-")
+                .replaceAll("^[._-]+", "");
+        if (id.isEmpty()) {
+            throw ExtensionRequest.invalid("a project needs an id, or a name with a Latin letter or a digit");
+        }
+        return id.substring(0, Math.min(id.length(), ID_CHARS_MAX)).replaceAll("-$", "");
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        boolean deleted = request.flag(DELETED);
+        return FIELDS.answer(
+                request,
+                catalogue.list(MetadataStore.PROJECTS).stream()
+                        .filter(project -> (project.deletedMillis() != 0) == deleted)
+                        .filter(project -> request.caller().may(Permission.READ, project.id())),
+                ProjectCommands::json);
+    }
+
+    /** With the settings that the request has. */
+    private LogProjectDefinition changed(LogProjectDefinition project, ExtensionRequest request) {
+        String name = limited("name", request.text(NAME, project.name()), NAME_CHARS_MAX);
+        if (name.isBlank()) {
+            throw ExtensionRequest.invalid("name must not be empty");
+        }
+        return new LogProjectDefinition(
+                project.id(),
+                name,
+                limited("description", request.text(DESCRIPTION, project.description()), DESCRIPTION_CHARS_MAX),
+                zone(request.text(TIME_ZONE, project.timeZone())),
+                request.integer(RETENTION_MS, project.retentionMillis(), 0, RETENTION_MILLIS_MAX),
+                request.integer(RETENTION_BYTES, project.retentionBytes(), 0, RETENTION_BYTES_MAX),
+                project.createdMillis(),
+                store.clock().millis(),
+                project.deletedMillis());
+    }
+
+    private static String limited(String name, String text, int charsMax) {
+        if (text.length() > charsMax) {
+            throw ExtensionRequest.invalid(name + " has at most " + charsMax + " characters");
+        }
+        return text;
+    }
+
+    private static String zone(String name) {
+        try {
+            return ZoneId.of(name).getId();
+        } catch (DateTimeException unknown) {
+            throw ExtensionRequest.invalid("time_zone must be a zone such as UTC, Europe/Berlin or +02:00");
+        }
+    }
+
+    private static ObjectNode json(LogProjectDefinition project) {
+        ObjectNode json = SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .put("id", project.id())
+                .put("name", project.name())
+                .put("description", project.description())
+                .put("time_zone", project.timeZone())
+                .put("retention_ms", project.retentionMillis())
+                .put("retention_bytes", project.retentionBytes())
+                .put("created_ms", project.createdMillis())
+                .put("updated_ms", project.updatedMillis());
+        return project.deletedMillis() == 0 ? json : json.put("deleted_ms", project.deletedMillis());
+    }
+}

@@ -1,0 +1,247 @@
+package io.synap.logs.analysis.classify;
+
+import static io.synap.logs.descriptor.ClassificationDescriptors.BUILT_IN;
+import static io.synap.logs.descriptor.ClassificationDescriptors.CLASSIFICATION_CATEGORY;
+import static io.synap.logs.descriptor.ClassificationDescriptors.CLASSIFICATION_SEVERITY;
+import static io.synap.logs.descriptor.ClassificationDescriptors.MESSAGE;
+import static io.synap.logs.descriptor.ClassificationDescriptors.RULES;
+import static io.synap.logs.descriptor.ClassificationDescriptors.TEXT;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.LEVEL;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.ClassificationDescriptors;
+import io.synap.logs.mining.pattern.PatternMiner;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.parse.LogStreamParser;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.time.ZoneOffset;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The commands on the rules and the corrections of a project. Thread-safe. */
+public final class ClassificationCommands {
+    private static final int CORRECTIONS_MAX = 500;
+    /** Of a message that is tested; only the start of an entry decides. */
+    private static final int LINES_MAX = 100;
+
+    private static final int MESSAGE_CHARS_MAX = 64 * 1024;
+
+    private static final ListQuerySchema<ClassificationCorrection> CORRECTIONS = ListQuerySchema.of(
+                    "pattern_id", ClassificationCorrection::patternId)
+            .text("template", ClassificationCorrection::template)
+            .text(
+                    "category",
+                    each -> each.category() == null ? null : each.category().text())
+            .text(
+                    "severity",
+                    each -> each.severity() == null ? null : each.severity().text())
+            .time("corrected_ms", ClassificationCorrection::correctedMs)
+            .searching("template")
+            .orderedBy("corrected_ms", true);
+
+    private final LogProjectStore store;
+
+    public ClassificationCommands(LogProjectStore store) {
+        this.store = store;
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                ClassificationDescriptors.GET_RULES, request -> shown(storedRules(request)),
+                ClassificationDescriptors.SET_RULES,
+                        request -> setRules(
+                                request,
+                                sentRules(request)
+                                        .orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))),
+                ClassificationDescriptors.GET_RULES_FILE,
+                        request -> new ExtensionReply.Bytes(
+                                200,
+                                Map.of("Content-Type", "application/yaml"),
+                                StandardCharsets.UTF_8.encode(storedRules(request))),
+                ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, file(request)),
+                ClassificationDescriptors.CLASSIFY, this::classify,
+                ClassificationDescriptors.CORRECT_PATTERN, this::correct,
+                ClassificationDescriptors.UNDO_CORRECTION, this::undo,
+                ClassificationDescriptors.LIST_CORRECTIONS,
+                        request ->
+                                CORRECTIONS.answer(request, room(request).read().corrections().stream(), each -> each));
+    }
+
+    private ClassificationRuleStore room(ExtensionRequest request) {
+        return new ClassificationRuleStore(store, request.project());
+    }
+
+    private String storedRules(ExtensionRequest request) {
+        String own = room(request).read().rules();
+        return request.flag(BUILT_IN) ? ClassificationRuleSet.BUILT_IN_TEXT : own.isEmpty() ? "rules: []\n" : own;
+    }
+
+    private static ExtensionReply shown(String text) {
+        return ExtensionReply.of(SnakeCaseJson.MAPPER
+                .createObjectNode()
+                .<ObjectNode>set("rules", SnakeCaseJson.MAPPER.valueToTree(RuleFileParser.read(text)))
+                .put("text", text));
+    }
+
+    /** Of an array, rule 1 is in line 1, and so on. */
+    private static Optional<String> sentRules(ExtensionRequest request) {
+        if (!request.has(RULES)) {
+            return request.has(TEXT) ? Optional.of(request.text(TEXT)) : Optional.empty();
+        }
+        JsonNode rules = request.arguments().path(RULES.name());
+        if (request.has(TEXT) || !rules.isArray()) {
+            throw ExtensionRequest.invalid("send either rules, as an array, or text");
+        }
+        return Optional.of(
+                rules.valueStream().map(JsonNode::toString).collect(Collectors.joining(",\n", "{\"rules\":[", "]}\n")));
+    }
+
+    private static String file(ExtensionRequest request) throws IOException {
+        byte[] bytes = request.body().readNBytes(RuleFileParser.BYTES_MAX + 1);
+        if (bytes.length > RuleFileParser.BYTES_MAX) {
+            throw RuleFileParser.tooLarge();
+        }
+        if (bytes.length == 0) {
+            throw ExtensionRequest.invalid("the body is empty; send 'rules: []' to remove all rules");
+        }
+        try {
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString();
+        } catch (CharacterCodingException other) {
+            throw ExtensionRequest.invalid("the rules must be text in UTF-8, and not compressed");
+        }
+    }
+
+    private ExtensionReply setRules(ExtensionRequest request, String text) {
+        ExtensionReply checked = shown(text);
+        // The project must not be removed between its check and the creation of the room.
+        return store.catalogue().exclusively(() -> {
+            room(request).putRules(text);
+            return checked;
+        });
+    }
+
+    private ExtensionReply classify(ExtensionRequest request) {
+        String message = request.text(MESSAGE);
+        List<RawLogLine> lines =
+                message.lines().limit(LINES_MAX).map(RawLogLine::of).toList();
+        if (message.isBlank() || message.length() > MESSAGE_CHARS_MAX) {
+            throw ExtensionRequest.invalid("message must have 1 to " + MESSAGE_CHARS_MAX + " characters");
+        }
+        ParsedLogEntry entry = new LogStreamParser("")
+                .parse(lines, ZoneOffset.UTC, store.clock().millis()).stream()
+                        .findFirst()
+                        .orElseGet(() -> ParsedLogEntry.unparsed(message));
+        String level = request.text(LEVEL, entry.level().text());
+        if (!PatternSummary.LEVELS.contains(level)) {
+            throw ExtensionRequest.invalid("level must be one of " + String.join(", ", PatternSummary.LEVELS));
+        }
+        ClassificationRuleStore.Content stored = room(request).read();
+        PatternClassifier classifier = PatternClassifier.of(
+                new ClassificationRuleStore.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
+        String template = new PatternMiner(Long.MAX_VALUE, _ -> {})
+                .add(entry.message(), 0)
+                .template();
+        ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(classifier.classify(template, level, entry.body()));
+        return ExtensionReply.of(json.put("template", template).put("level", level));
+    }
+
+    private ExtensionReply correct(ExtensionRequest request) {
+        ErrorCategory category = choice(request, CLASSIFICATION_CATEGORY, ErrorCategory.CHOICES, ErrorCategory::of);
+        ErrorSeverity severity =
+                choice(request, CLASSIFICATION_SEVERITY, ErrorSeverity.CHOICES, ErrorSeverity::ofError);
+        if (category == null && severity == null) {
+            throw ExtensionRequest.invalid("category or severity is missing");
+        }
+        if (category == ErrorCategory.NONE && severity != null) {
+            throw ExtensionRequest.invalid("the category none has no severity");
+        }
+        SampledPattern pattern = pattern(request);
+        String id = pattern.summary().id();
+        ClassificationCorrection correction = new ClassificationCorrection(
+                id,
+                pattern.summary().template(),
+                category,
+                severity,
+                store.clock().millis());
+        ClassificationRuleStore.Content changed = store.catalogue().exclusively(() -> {
+            ClassificationRuleStore room = room(request);
+            List<ClassificationCorrection> all = room.read().corrections();
+            Set<String> replaced = correctedIds(all, pattern);
+            if (all.size() >= CORRECTIONS_MAX && replaced.isEmpty()) {
+                throw new SynapException(
+                        ErrorCode.LIMIT_REACHED,
+                        "a project has at most " + CORRECTIONS_MAX + " corrections; replace some by a rule");
+            }
+            room.put(correction);
+            // Similar patterns would go on learning from those under its former ids.
+            replaced.remove(id);
+            var _ = room.remove(replaced);
+            return room.read();
+        });
+        return ExtensionReply.of(PatternClassifier.of(changed).classify(pattern));
+    }
+
+    private static Set<String> correctedIds(List<ClassificationCorrection> all, SampledPattern pattern) {
+        return new ClassificationCorrectionIndex(all)
+                .of(pattern.ids(), pattern.summary().template()).stream()
+                        .map(ClassificationCorrection::patternId)
+                        .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    private static <T> @Nullable T choice(
+            ExtensionRequest request, Field field, String choices, Function<String, Optional<T>> parser) {
+        return request.has(field)
+                ? parser.apply(request.text(field))
+                        .orElseThrow(() -> ExtensionRequest.invalid(field + " must be " + choices))
+                : null;
+    }
+
+    private SampledPattern pattern(ExtensionRequest request) {
+        return new StoredPatternReader(store.rooms(request.project()))
+                .sampled(StoredPatternReader.checkId(request.text(ID)));
+    }
+
+    private ExtensionReply undo(ExtensionRequest request) {
+        List<ClassificationCorrection> all = room(request).read().corrections();
+        Set<String> ids = new HashSet<>(Set.of(StoredPatternReader.checkId(request.text(ID))));
+        try {
+            ids.addAll(correctedIds(all, pattern(request)));
+        } catch (SynapException failed) {
+            // The correction of an evicted pattern stays until it is removed here.
+            if (failed.code() != ErrorCode.PATTERN_NOT_FOUND
+                    || all.stream().noneMatch(each -> ids.contains(each.patternId()))) {
+                throw failed;
+            }
+        }
+        return ExtensionReply.of(Map.of(
+                "deleted", store.catalogue().exclusively(() -> room(request).remove(ids) > 0)));
+    }
+}

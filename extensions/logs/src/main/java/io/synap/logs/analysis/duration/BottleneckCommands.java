@@ -1,0 +1,42 @@
+package io.synap.logs.analysis.duration;
+
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_LIMIT;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.anomaly.FullScanRunner;
+import io.synap.logs.descriptor.FindingDescriptors;
+import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import java.time.Duration;
+import java.util.Map;
+
+/** Finds the bottlenecks among the records of a project while the caller waits. Thread-safe. */
+public final class BottleneckCommands {
+    private static final int LIMIT_DEFAULT = 20;
+
+    private final LogProjectStore store;
+    private final FullScanRunner calculations;
+
+    public BottleneckCommands(LogProjectStore store, FullScanRunner calculations) {
+        this.store = store;
+        this.calculations = calculations;
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(FindingDescriptors.BOTTLENECKS_COMMAND, calculations.handler(this::find));
+    }
+
+    private ObjectNode find(ExtensionRequest request, Duration time) {
+        int limit = (int) request.integer(FINDING_LIMIT, LIMIT_DEFAULT, 1, BottleneckDetector.SERIES_MAX);
+        FilteredRecordScan selection = new FilteredRecordScan(store, request.project(), request.arguments());
+        BottleneckDetector bottlenecks = new BottleneckDetector(selection.patterns());
+        boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, FilteredRecordScan.Progress.within(time));
+        return SnakeCaseJson.MAPPER
+                .<ObjectNode>valueToTree(bottlenecks.result(limit))
+                .put("timed_out", !isComplete);
+    }
+}

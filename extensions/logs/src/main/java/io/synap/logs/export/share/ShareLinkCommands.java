@@ -1,0 +1,198 @@
+package io.synap.logs.export.share;
+
+import static io.synap.logs.descriptor.ShareLinkDescriptors.ANALYSIS_ID;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.EXPIRES_IN_MS;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.ID;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.MAX_VIEWS;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.NAME;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
+
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.settings.LinkSettings;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.descriptor.ShareLinkDescriptors;
+import io.synap.logs.export.ReportExporter;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/** Creates, lists, revokes and opens share links. Thread-safe. */
+public final class ShareLinkCommands {
+    private static final long LIFE_MILLIS = Duration.ofDays(7).toMillis();
+    private static final int NAME_CHARS_MAX = 100;
+
+    private final LogProjectStore store;
+    private final LinkSettings settings;
+    private final ShareLinkStore links;
+    private final ShareLinkRequest.Site site;
+
+    public ShareLinkCommands(LogProjectStore store, ReportExporter exports, SharePasswordHasher passwords) {
+        this.store = store;
+        this.settings = store.settings().links();
+        this.links = new ShareLinkStore(store);
+        this.site =
+                new ShareLinkRequest.Site(store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                ShareLinkDescriptors.CREATE_SHARE,
+                this::create,
+                ShareLinkDescriptors.LIST_SHARES,
+                this::list,
+                ShareLinkDescriptors.REVOKE_SHARE,
+                this::revoke,
+                ShareLinkDescriptors.OPEN_SHARE,
+                this::open);
+    }
+
+    /** Removes the links of a project that is deleted. */
+    public void forget(String project) {
+        links.removeAll(project);
+    }
+
+    /** The answer to a link that does not exist. */
+    public static SynapException unknownLink() {
+        return new SynapException(
+                ErrorCode.SHARE_NOT_FOUND,
+                "the link is incomplete, or it was removed; check that you have all of it, or ask the person who sent"
+                        + " it for another link");
+    }
+
+    private static ListQuerySchema<ShareLink> fields(LongSupplier now) {
+        return ListQuerySchema.of("id", ShareLink::id)
+                .text("analysis_id", ShareLink::analysisId)
+                .text("name", ShareLink::name)
+                .ranked(
+                        "status",
+                        Stream.of(ShareLink.Status.values())
+                                .map(ShareLink.Status::text)
+                                .toList(),
+                        link -> link.status(now.getAsLong()).text())
+                .text("created_by", ShareLink::createdBy)
+                .integer("views", ShareLink::views)
+                .time("created_ms", ShareLink::createdMs)
+                .time("expires_ms", ShareLink::expiresMs)
+                .searching("id", "name")
+                .orderedBy("created_ms", true);
+    }
+
+    private ExtensionReply create(ExtensionRequest request) {
+        // The link would show what its creator may not see.
+        request.caller().require(Permission.READ, request.project());
+        requireSharing("an administrator can set logs.sharing to true");
+        String name = request.text(NAME, "").strip();
+        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid(
+                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+        }
+        long life = life(request);
+        long maxViews = request.integer(MAX_VIEWS, 0);
+        boolean redacted = !request.has(REDACT) || request.flag(REDACT);
+        CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(ANALYSIS_ID));
+        String passwordHash = request.has(PASSWORD) ? hash(request.text(PASSWORD)) : "";
+        ShareLinkToken token = ShareLinkToken.random();
+        long now = store.clock().millis();
+        ShareLink link = new ShareLink(
+                token.id(),
+                analysis.project(),
+                analysis.id(),
+                name,
+                token.hash(),
+                passwordHash,
+                redacted,
+                request.caller().user(),
+                now,
+                now + life,
+                maxViews,
+                0,
+                0,
+                0);
+        links.add(link);
+        Map<String, String> details = new HashMap<>(details(link));
+        Stream.of("expires_ms", "max_views", "has_password", "redact")
+                .forEach(field -> details.put(field, link.json(now).path(field).asText("")));
+        request.caller().audit("share.created", details);
+        return ExtensionReply.of(link.json(now).put("url", request.link(settings, token.path())));
+    }
+
+    private long life(ExtensionRequest request) {
+        long max = settings.shareLifeMax().toMillis();
+        long life = request.integer(EXPIRES_IN_MS, Math.min(LIFE_MILLIS, max));
+        if (life > max) {
+            throw ExtensionRequest.invalid(
+                    "a link lasts at most " + settings.shareLifeMax().toDays()
+                            + " days (logs.share_days_max); expires_in_ms must be at most " + max);
+        }
+        return life;
+    }
+
+    private String hash(String password) {
+        // An empty one is likely a variable that was not set, and must not give an open link.
+        if (password.isEmpty() || password.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid(
+                    "a password must not be empty or have control characters; leave it out for a link without one");
+        }
+        return await(site.passwords().hash(password));
+    }
+
+    static <T> T await(CompletionStage<T> result) {
+        try {
+            return result.toCompletableFuture().get();
+        } catch (ExecutionException failed) {
+            throw failed.getCause() instanceof SynapException refused ? refused : new IllegalStateException(failed);
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+            throw new SynapException(ErrorCode.SHUTTING_DOWN);
+        }
+    }
+
+    /** What every event of the audit log says about a link. */
+    static Map<String, String> details(ShareLink link) {
+        return Map.of("share", link.id(), "project", link.project(), "analysis", link.analysisId());
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        long now = store.clock().millis();
+        String project = store.catalogue().project(request.project()).id();
+        return fields(() -> now).answer(request, links.of(project), link -> link.json(now));
+    }
+
+    /** Also in a project that is deleted, whose links would work again when it is restored. */
+    private ExtensionReply revoke(ExtensionRequest request) {
+        long now = store.clock().millis();
+        ShareLink link = links.find(request.text(ID))
+                .filter(found -> found.project().equals(request.project()))
+                .flatMap(found -> links.change(found.id(), present -> present.revoked(now)))
+                .orElseThrow(() -> new SynapException(
+                        ErrorCode.SHARE_NOT_FOUND,
+                        "the project has no share link with this id; its list shows the ids"));
+        request.caller().audit("share.revoked", details(link));
+        return ExtensionReply.of(link.json(now));
+    }
+
+    private ExtensionReply open(ExtensionRequest request) throws IOException {
+        requireSharing("ask the person who sent the link for the report as a file");
+        return new ShareLinkRequest(site, request).answer();
+    }
+
+    private void requireSharing(String advice) {
+        if (!settings.sharing()) {
+            throw new SynapException(ErrorCode.SHARING_OFF, "share links are switched off on this server; " + advice);
+        }
+    }
+}

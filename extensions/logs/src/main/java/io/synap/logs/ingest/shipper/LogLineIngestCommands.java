@@ -1,0 +1,145 @@
+package io.synap.logs.ingest.shipper;
+
+import static io.synap.logs.descriptor.LogFields.SOURCE;
+import static io.synap.logs.descriptor.LogIngestDescriptors.LINES;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.error.SynapClientException;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.StorageErrorMapper;
+import io.synap.logs.descriptor.LogIngestDescriptors;
+import io.synap.logs.ingest.LogIngester;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+
+/** The commands that ingest log lines. Thread-safe. */
+public final class LogLineIngestCommands {
+
+    private static final String DEFAULT_PROJECT = "default";
+    private static final String RETRY_SECONDS = "1";
+
+    /** The worker commits about twice a second. A longer wait would keep the threads from other projects. */
+    private static final Duration ROOM_WAIT = Duration.ofSeconds(1);
+
+    /** Half of the threads. The others refuse at once, so that bodies do not pile up on the heap behind a full backlog. */
+    private static final int WAITERS_MAX = 8;
+
+    private final LogProjectStore store;
+    private final Semaphore waiters = new Semaphore(WAITERS_MAX);
+    private final IngestHeapBudget budget =
+            new IngestHeapBudget(Runtime.getRuntime().maxMemory() / 5);
+
+    public LogLineIngestCommands(LogProjectStore store) {
+        this.store = store;
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                LogIngestDescriptors.INGEST, this::ingest,
+                LogIngestDescriptors.PUSH, this::push,
+                LogIngestDescriptors.LOKI, handler(new LokiPushProtocol()),
+                LogIngestDescriptors.OTLP, handler(new OtlpLogsProtocol()),
+                LogIngestDescriptors.GELF, handler(new GelfHttpProtocol()),
+                LogIngestDescriptors.BULK, handler(new ElasticsearchBulkProtocol()),
+                LogIngestDescriptors.BULK_INFO, request -> ElasticsearchBulkProtocol.info());
+    }
+
+    private ExtensionReply ingest(ExtensionRequest request) {
+        JsonNode lines = request.arguments().path(LINES.name());
+        if (!lines.isArray()) {
+            throw ExtensionRequest.invalid("lines must be an array of strings or objects");
+        }
+        try (IngestHeapBudget.Reservation heap = share(request)) {
+            LogIngestBatch ingestBatch = open(request, request.project(), "websocket", heap);
+            SynapLogBatchDecoder.read(lines, ingestBatch);
+            return ExtensionReply.of(ingestBatch.commit());
+        }
+    }
+
+    private ExtensionReply push(ExtensionRequest request) throws IOException {
+        try (IngestHeapBudget.Reservation heap = share(request)) {
+            LogIngestBatch ingestBatch = open(request, request.project(), "http", heap);
+            SynapLogBatchDecoder.read(IngestTextDecoder.contentType(request), payload(request, heap), ingestBatch);
+            return ExtensionReply.of(ingestBatch.commit());
+        }
+    }
+
+    private ExtensionHandler handler(IngestProtocol protocol) {
+        return refusing(protocol, request -> {
+            try (IngestHeapBudget.Reservation heap = share(request)) {
+                LogIngestBatch ingestBatch = open(request, project(request), protocol.name(), heap);
+                return protocol.receive(request, payload(request, heap), ingestBatch);
+            }
+        });
+    }
+
+    /** Answers a failure in the form of a protocol. */
+    public static ExtensionHandler refusing(IngestProtocol protocol, ExtensionHandler handler) {
+        return request -> {
+            try {
+                return handler.handle(request);
+            } catch (SynapException failed) {
+                return refuse(protocol, request, failed);
+            } catch (SynapClientException failed) {
+                return refuse(protocol, request, StorageErrorMapper.of(failed));
+            }
+        };
+    }
+
+    /** Several clients retry only after 429 and 503, so every fault of the server is one of these. */
+    private static ExtensionReply refuse(IngestProtocol protocol, ExtensionRequest request, SynapException failed) {
+        ErrorCode code = failed.code();
+        int status = code.httpStatus() >= 500 ? 503 : code.httpStatus();
+        ExtensionReply.Bytes refusal =
+                protocol.refuse(request, status, code.name(), String.valueOf(failed.getMessage()));
+        Map<String, String> headers = new HashMap<>(refusal.headers());
+        if (IngestProtocol.isTemporary(status)) {
+            headers.put("Retry-After", RETRY_SECONDS);
+        }
+        return new ExtensionReply.Bytes(status, headers, refusal.body());
+    }
+
+    /** The project of a shipper. A missing one is created, because shippers cannot do that. */
+    public String project(ExtensionRequest request) {
+        String id = request.namedProject().isEmpty() ? DEFAULT_PROJECT : request.namedProject();
+        request.caller().require(Permission.WRITE, id);
+        store.ensureProject(id, request.caller().may(Permission.CONFIGURE, id));
+        return id;
+    }
+
+    public IngestHeapBudget.Reservation share(ExtensionRequest request) {
+        return budget.share(request.heap());
+    }
+
+    private LogIngestBatch open(
+            ExtensionRequest request, String project, String protocol, IngestHeapBudget.Reservation heap) {
+        String source = LogProjectStore.checkId("source", request.text(SOURCE, protocol));
+        LogIngester ingester = new LogIngester(store, project, source, protocol);
+        boolean waits = waiters.tryAcquire();
+        try {
+            ingester.requireCapacity(waits ? ROOM_WAIT : Duration.ZERO);
+        } finally {
+            waiters.release(waits ? 1 : 0);
+        }
+        return new LogIngestBatch(ingester, heap);
+    }
+
+    public CompressedRequestBody payload(ExtensionRequest request, IngestHeapBudget.Reservation heap)
+            throws IOException {
+        return new CompressedRequestBody(
+                request.body().readAllBytes(),
+                request.header("content-encoding"),
+                store.settings().requestBytesMax(),
+                heap::take);
+    }
+}

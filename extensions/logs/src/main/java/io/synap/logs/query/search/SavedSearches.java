@@ -1,0 +1,180 @@
+package io.synap.logs.query.search;
+
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.extension.command.ExtensionFields.TO;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogSearchDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.QUERY;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MetadataStore;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Searches that a project keeps under a name. They are items of the metadata store. Thread-safe. */
+public final class SavedSearches {
+    /** @param query arguments of a search. Nobody changes it */
+    record Saved(
+            String project,
+            String id,
+            String name,
+            String description,
+            ObjectNode query,
+            long createdMs,
+            long updatedMs) {}
+
+    private static final MetadataStore.Kind<Saved> KIND = new MetadataStore.Kind<>("search", Saved.class);
+
+    private static final int SEARCHES_MAX = 1000;
+    private static final int QUERY_BYTES_MAX = 4096;
+    private static final int NAME_CHARS_MAX = 200;
+    private static final int DESCRIPTION_CHARS_MAX = 1000;
+
+    /** What a query can have beside the filters. */
+    private static final Set<String> KEPT =
+            Set.of("q", "mode", "patterns", "last_ms", "from", "to", "search", "order", "limit");
+
+    private static final ListQuerySchema<Saved> FIELDS = ListQuerySchema.of("id", Saved::id)
+            .text("name", Saved::name)
+            .text("description", Saved::description)
+            .time("created_ms", Saved::createdMs)
+            .time("updated_ms", Saved::updatedMs)
+            .searching("id", "name", "description");
+
+    private final LogProjectStore store;
+    private final MetadataStore catalogue;
+    private final SearchCommands searches;
+
+    public SavedSearches(LogProjectStore store, SearchCommands searches) {
+        this.store = store;
+        this.catalogue = store.catalogue();
+        this.searches = searches;
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(
+                LogSearchDescriptors.CREATE_SEARCH, this::create,
+                LogSearchDescriptors.LIST_SEARCHES, this::list,
+                LogSearchDescriptors.GET_SEARCH, request -> ExtensionReply.of(find(request)),
+                LogSearchDescriptors.UPDATE_SEARCH, this::update,
+                LogSearchDescriptors.DELETE_SEARCH, this::delete,
+                LogSearchDescriptors.RUN_SEARCH, this::run);
+    }
+
+    private ExtensionReply create(ExtensionRequest request) {
+        String id = LogProjectStore.checkId("saved search", request.text(ID));
+        ObjectNode query = checkedQuery(request);
+        return catalogue.exclusively(() -> {
+            String project = catalogue.project(request.project()).id();
+            if (catalogue.find(KIND, project, id).isPresent()) {
+                throw new SynapException(ErrorCode.SEARCH_EXISTS, "a saved search has the id '" + id + "'");
+            }
+            if (catalogue.list(KIND, project).size() >= SEARCHES_MAX) {
+                throw new SynapException(
+                        ErrorCode.LIMIT_REACHED, "a project has at most " + SEARCHES_MAX + " saved searches");
+            }
+            return save(
+                    request, new Saved(project, id, id, "", query, store.clock().millis(), 0), query);
+        });
+    }
+
+    private ExtensionReply update(ExtensionRequest request) {
+        ObjectNode query = request.has(QUERY) ? checkedQuery(request) : null;
+        return catalogue.exclusively(() -> {
+            Saved before = find(request);
+            return save(request, before, query == null ? before.query() : query);
+        });
+    }
+
+    private ExtensionReply save(ExtensionRequest request, Saved before, ObjectNode query) {
+        Saved saved = new Saved(
+                before.project(),
+                before.id(),
+                text(request, NAME, before.name(), NAME_CHARS_MAX),
+                text(request, DESCRIPTION, before.description(), DESCRIPTION_CHARS_MAX),
+                query,
+                before.createdMs(),
+                store.clock().millis());
+        catalogue.put(KIND, saved.project(), saved.id(), saved);
+        return ExtensionReply.of(saved);
+    }
+
+    private static String text(ExtensionRequest request, Field field, String otherwise, int charsMax) {
+        String text = request.text(field, otherwise);
+        if (text.length() > charsMax) {
+            throw ExtensionRequest.invalid(field + " has at most " + charsMax + " characters");
+        }
+        return text;
+    }
+
+    /** Refuses what a search would refuse. */
+    private ObjectNode checkedQuery(ExtensionRequest request) {
+        if (!(request.arguments().get(QUERY.name()) instanceof ObjectNode query)
+                || SnakeCaseJson.write(query).length > QUERY_BYTES_MAX) {
+            throw ExtensionRequest.invalid(
+                    "query must be an object with the arguments of a search, of at most " + QUERY_BYTES_MAX + " bytes");
+        }
+        query.fieldNames().forEachRemaining(name -> {
+            if (name.equals("project")
+                    || !(KEPT.contains(name) || name.contains("__") || LogRecordQuery.FIELDS.has(name))) {
+                throw ExtensionRequest.invalid("a saved search cannot have the argument '" + name + "'");
+            }
+        });
+        ExtensionRequest search = with(request, query.deepCopy().put("project", request.project()));
+        var _ = new SearchResultPage(search);
+        var _ = LogSearchQuery.of(store, search, (_, _) -> SemanticPatternSearch.Result.NONE);
+        return query.deepCopy();
+    }
+
+    private static ExtensionRequest with(ExtensionRequest request, ObjectNode arguments) {
+        return new ExtensionRequest(arguments, request.headers(), request.body(), request.caller(), request.heap());
+    }
+
+    private Saved find(ExtensionRequest request) {
+        String id = LogProjectStore.checkId("saved search", request.text(ID));
+        return catalogue
+                .find(KIND, catalogue.project(request.project()).id(), id)
+                .orElseThrow(() ->
+                        new SynapException(ErrorCode.SEARCH_NOT_FOUND, "no saved search has the id '" + id + "'"));
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        return FIELDS.answer(
+                request,
+                catalogue.list(KIND, catalogue.project(request.project()).id()).stream(),
+                saved -> saved);
+    }
+
+    private ExtensionReply delete(ExtensionRequest request) {
+        Saved saved = find(request);
+        catalogue.remove(KIND, saved.project(), saved.id());
+        return ExtensionReply.of(
+                SnakeCaseJson.MAPPER.createObjectNode().put("id", saved.id()).put("deleted", true));
+    }
+
+    /** A range in the request replaces the saved one. */
+    private ExtensionReply run(ExtensionRequest request) {
+        ObjectNode arguments = find(request).query().deepCopy();
+        if (request.has(FROM) || request.has(TO) || request.has(LAST_MS)) {
+            arguments.remove(List.of("from", "to", "last_ms"));
+        }
+        arguments.setAll(request.arguments().deepCopy().<ObjectNode>without("id"));
+        return searches.search(with(request, arguments));
+    }
+}

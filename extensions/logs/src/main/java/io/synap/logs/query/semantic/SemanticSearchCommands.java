@@ -1,0 +1,66 @@
+package io.synap.logs.query.semantic;
+
+import static io.synap.logs.descriptor.PatternDescriptors.PATTERN_LIMIT;
+import static io.synap.logs.descriptor.PatternDescriptors.QUESTION;
+
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.descriptor.PatternDescriptors;
+import io.synap.protocol.command.CommandSpec;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The semantic search command. Thread-safe. */
+public final class SemanticSearchCommands {
+    private record Row(
+            String id,
+            String template,
+            @Nullable String name,
+            long count,
+            String severity,
+            double score,
+            @Nullable Integer wordsRank,
+            @Nullable Integer meaningRank,
+            double similarity) {}
+
+    private record Answer(
+            List<Row> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {}
+
+    private final SemanticPatternSearch search;
+
+    public SemanticSearchCommands(SemanticPatternSearch search) {
+        this.search = search;
+    }
+
+    public Map<CommandSpec, ExtensionHandler> handlers() {
+        return Map.of(PatternDescriptors.FIND_PATTERNS, this::find);
+    }
+
+    private ExtensionReply find(ExtensionRequest request) {
+        int limit = (int) request.integer(PATTERN_LIMIT, 10, 1, SemanticPatternSearch.LIMIT_MAX);
+        SemanticPatternSearch.Result found = search.find(request.project(), request.text(QUESTION), limit);
+        List<Row> rows =
+                found.matches().stream().map(SemanticSearchCommands::row).toList();
+        return ExtensionReply.of(
+                new Answer(rows, found.encoder(), found.patterns(), found.patternsWithoutVector(), found.timedOut()));
+    }
+
+    private static Row row(SemanticPatternSearch.Match match) {
+        return new Row(
+                match.id(),
+                match.pattern().template(),
+                match.pattern().name(),
+                match.pattern().count(),
+                match.pattern().severity(),
+                rounded(match.score()),
+                match.wordsRank(),
+                match.meaningRank(),
+                rounded(match.similarity()));
+    }
+
+    private static double rounded(double value) {
+        return Math.round(value * 1000) / 1000.0;
+    }
+}

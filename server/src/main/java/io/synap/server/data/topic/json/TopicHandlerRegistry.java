@@ -1,0 +1,54 @@
+package io.synap.server.data.topic.json;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Route;
+import io.synap.server.core.dispatch.CommandLimits;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.data.stream.event.PartitionEventCodec;
+import io.synap.server.data.topic.TopicDescriptors;
+import io.synap.server.data.topic.TopicService;
+import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.RouteHandler;
+import java.util.random.RandomGenerator;
+
+/** Registers the handlers for topics and exclusive consumer groups. Confined to one event loop. */
+public final class TopicHandlerRegistry {
+    private final RoomExclusiveGroupHandlers roomGroups;
+
+    /** Adds the commands to the registry. */
+    public TopicHandlerRegistry(
+            TopicService commands,
+            PartitionEventCodec events,
+            CommandLimits limits,
+            RandomGenerator random,
+            CommandRegistry registry) {
+        TopicArgumentReader store = new TopicArgumentReader(commands, limits.listMax());
+        TopicAdminHandlers topics =
+                new TopicAdminHandlers(store, new TopicEventHandlers(store, events, random.nextInt()));
+        ExclusiveGroupHandlers groups = new ExclusiveGroupHandlers(store, random);
+        roomGroups = new RoomExclusiveGroupHandlers(store);
+        topics.register(registry);
+        groups.register(registry);
+    }
+
+    /** The exclusive groups that read rooms. */
+    public RoomExclusiveGroupHandlers roomGroups() {
+        return roomGroups;
+    }
+
+    /** A route below a room first checks that the group reads that room. The group is the second variable of its path. */
+    public void register(HttpRoutes routes, CommandRegistry registry) {
+        RouteHandler check = RouteHandler.to(roomGroups::ensureGroup);
+        for (CommandSpec command : TopicDescriptors.ALL) {
+            for (Route route : command.routes()) {
+                if (route.template().contains("{room}")) {
+                    RouteHandler execute = RouteHandler.to(registry.handler(command.name()), 1);
+                    routes.add(route, exchange -> {
+                        check.handle(exchange);
+                        execute.handle(exchange);
+                    });
+                }
+            }
+        }
+    }
+}
