@@ -26,8 +26,7 @@ final class LoggerAliases {
             String logger = aliases.getProperty(released);
             if (nearestAncestor(logger, configured.keySet()).stream().allMatch(own -> isWithin(released, own))) {
                 nearestAncestor(released, configured.keySet())
-                        .map(configured::get)
-                        .ifPresent(level -> levels.put(logger, level));
+                        .ifPresent(name -> levels.put(logger, Objects.requireNonNull(configured.get(name))));
             }
         }
         return levels;
