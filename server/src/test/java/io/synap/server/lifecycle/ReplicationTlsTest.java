@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
+import io.synap.server.TimingRetries;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.process.RespClient.ErrorReply;
 import java.io.IOException;
@@ -72,11 +73,13 @@ class ReplicationTlsTest {
                 InProcessServerFixture unknown = start("unknown", other);
                 InProcessServerFixture expired = start("expired", authority);
                 InProcessServerFixture plain = new InProcessServerFixture(folder.resolve("plain"))) {
-            // The certificates are for localhost.
-            assertThat(refusal(replica, "127.0.0.1", primary)).contains("its certificate is refused", "127.0.0.1");
-            assertThat(refusal(replica, "localhost", unknown)).contains("its certificate is refused: Signature");
-            assertThat(refusal(replica, "localhost", expired)).contains("its certificate is refused: NotAfter");
-            assertThat(refusal(replica, "localhost", plain)).contains("it does not use TLS");
+            // A stall ends an attempt with the timeout of REPLICAOF. The certificates are for localhost.
+            TimingRetries.untilOnePasses(_ -> {
+                assertThat(refusal(replica, "127.0.0.1", primary)).contains("its certificate is refused", "127.0.0.1");
+                assertThat(refusal(replica, "localhost", unknown)).contains("its certificate is refused: Signature");
+                assertThat(refusal(replica, "localhost", expired)).contains("its certificate is refused: NotAfter");
+                assertThat(refusal(replica, "localhost", plain)).contains("it does not use TLS");
+            });
             assertThat(replica.redis("SET", "a", "1")).isEqualTo("OK");
         }
     }

@@ -50,6 +50,10 @@ class ClusterAccountsTest {
                         "tls.key=" + authority.file("server.key"),
                         "tls.primary_ca=" + authority.authority());
                 HttpClient http = HttpClient.newBuilder().sslContext(trusting).build()) {
+            // The members listen before they have elected a leader.
+            Eventually.holds(() -> ask(http, members.get(0), "PUT", "/api/v1/kv/elected?raw=true", "", "1")
+                            .statusCode()
+                    < 300);
             assertThat(ask(http, members.get(0), "PUT", "/api/v1/kv/a?raw=true", "", "1")
                             .statusCode())
                     .isEqualTo(201);

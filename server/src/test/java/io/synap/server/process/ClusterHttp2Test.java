@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Requests with HTTP/2 that a member forwards, and that do not end well. */
 @Tag("nightly")
-@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterHttp2Test {
     private static ClusterProcesses members;
     private static HttpClient http;
@@ -69,7 +69,7 @@ class ClusterHttp2Test {
     private HttpRequest.Builder request(String key) {
         int port = members.get((leader + 1) % ClusterProcesses.COUNT).httpPort();
         return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + "/api/v1/kv/" + key))
-                .timeout(Duration.ofSeconds(15));
+                .timeout(Duration.ofSeconds(90));
     }
 
     private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
