@@ -66,18 +66,6 @@ public record LogOptions(
         return new LogOptions(FsyncPolicy.OS, 1 << 12, 256, 1, 1, 64 << 10, 1000);
     }
 
-    public LogOptions withFsync(FsyncPolicy policy) {
-        return new LogOptions(
-                policy,
-                ringBytes,
-                inlineBytesMax,
-                appendersMax,
-                externalBytesMax,
-                segmentBytes,
-                syncIntervalMillis,
-                stepped);
-    }
-
     /** The same log without threads. */
     public LogOptions inSteps() {
         return new LogOptions(
