@@ -57,7 +57,7 @@ final class TiersTest {
     void everyTestInAnotherLanguageIsInAFolderThatIsRun() throws IOException {
         List<String> folders = new ArrayList<>();
         Pattern run =
-                Pattern.compile("Script\\.(?:withNode|in)\\(\"([^\"]+)\"\\)\\s*\\.(?:assertTestsPass|run\\(\"python3)");
+                Pattern.compile("Runner\\.(?:withNode|in)\\(\"([^\"]+)\"\\)\\s*\\.(?:assertTestsPass|run\\(\"python3)");
         for (Path source : PROJECT.sources()) {
             if (source.toString().endsWith("IT.java")) {
                 run.matcher(Files.readString(source)).results().forEach(each -> folders.add(each.group(1) + "/"));
