@@ -77,10 +77,7 @@ final class SortedSetMappings {
                             FieldType.FLAG.named("lt", "Change a score only if it becomes lower."),
                             CH,
                             ifGiven(
-                                    FieldType.NUMBER.named(
-                                            "score",
-                                            "The score: a number, \"inf\" or \"-inf\". It is null for a member that is"
-                                                    + " absent."),
+                                    FieldType.NUMBER.named("score", "The score: a number, \"inf\" or \"-inf\"."),
                                     MEMBER),
                             ifGiven(FieldType.SCORED.named(
                                     "members", "Objects with member and score, or only members if scores is given.")))

@@ -15,7 +15,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,24 +121,26 @@ public final class JsonObjectReader implements RequestParameters {
 
     /** Rejects fields that are not among these. The error names the first. */
     public JsonObjectReader only(Set<String> known) {
-        return only(known, _ -> false);
+        return only(known, FieldSchema.NONE);
     }
 
     /** Rejects fields that the schema does not accept. */
     public JsonObjectReader only(FieldSchema schema) {
-        return only(schema.names(), schema::knows);
+        return only(schema.names(), schema);
     }
 
-    private JsonObjectReader only(Set<String> known, Predicate<String> others) {
+    private JsonObjectReader only(Set<String> known, FieldSchema schema) {
         known.forEach(this::asked);
         for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
             String name = names.next();
-            if (others.test(name)) {
-                asked(name);
-            } else if (!known.contains(name)) {
+            if (known.contains(name)) {
+                continue;
+            }
+            if (!schema.knows(name)) {
                 throw invalid("unknown field '" + shorten(name) + "'; known are "
                         + List.copyOf(known).stream().sorted().toList());
             }
+            asked(name);
         }
         return this;
     }

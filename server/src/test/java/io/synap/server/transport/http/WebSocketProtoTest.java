@@ -13,6 +13,7 @@ import io.synap.protocol.v1.Event;
 import io.synap.protocol.v1.Request;
 import io.synap.protocol.v1.ServerFrame;
 import io.synap.protocol.v1.ServerMessage;
+import io.synap.protocol.v1.Value;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.value.BoundedJsonParser;
@@ -106,8 +107,8 @@ final class WebSocketProtoTest {
         }
 
         /** The results of so many requests, all of which succeed, by their ids. */
-        Map<Long, io.synap.protocol.v1.Value> results(int count) throws IOException {
-            Map<Long, io.synap.protocol.v1.Value> results = new HashMap<>();
+        Map<Long, Value> results(int count) throws IOException {
+            Map<Long, Value> results = new HashMap<>();
             while (results.size() < count) {
                 Answer answer = answer();
                 assertThat(answer.getError()).isEmpty();
@@ -206,14 +207,12 @@ final class WebSocketProtoTest {
                 .isEmpty();
     }
 
-    private static io.synap.protocol.v1.Value text(String text) {
-        return io.synap.protocol.v1.Value.newBuilder().setText(text).build();
+    private static Value text(String text) {
+        return Value.newBuilder().setText(text).build();
     }
 
-    private static io.synap.protocol.v1.Value bytes(byte... bytes) {
-        return io.synap.protocol.v1.Value.newBuilder()
-                .setBytes(ByteString.copyFrom(bytes))
-                .build();
+    private static Value bytes(byte... bytes) {
+        return Value.newBuilder().setBytes(ByteString.copyFrom(bytes)).build();
     }
 
     @Test
@@ -236,22 +235,20 @@ final class WebSocketProtoTest {
                             .putPayload("queue", bytes(odd))
                             .putPayload("consumer", text("c")))
                     .build());
-            Map<Long, io.synap.protocol.v1.Value> results = proto.results(6);
+            Map<Long, Value> results = proto.results(6);
             assertThat(member(results, 1, "key")).isEqualTo(bytes(odd));
             assertThat(results.get(2L)).isEqualTo(bytes(odd));
             assertThat(member(results, 3, "keys").getList().getValues(0)).isEqualTo(bytes(odd));
             assertThat(member(results, 4, "queue")).isEqualTo(bytes(odd));
-            io.synap.protocol.v1.Value message =
-                    member(results, 6, "messages").getList().getValues(0);
+            Value message = member(results, 6, "messages").getList().getValues(0);
             assertThat(message.getObject().getMembersOrThrow("payload")).isEqualTo(bytes(odd));
             assertThat(message.getObject().getMembersOrThrow("ordering_key")).isEqualTo(bytes(odd));
         }
     }
 
-    private static io.synap.protocol.v1.Value member(
-            Map<Long, io.synap.protocol.v1.Value> results, long id, String name) {
-        io.synap.protocol.v1.Value result = results.getOrDefault(id, io.synap.protocol.v1.Value.getDefaultInstance());
-        return result.getObject().getMembersOrDefault(name, io.synap.protocol.v1.Value.getDefaultInstance());
+    private static Value member(Map<Long, Value> results, long id, String name) {
+        Value result = results.getOrDefault(id, Value.getDefaultInstance());
+        return result.getObject().getMembersOrDefault(name, Value.getDefaultInstance());
     }
 
     private static Request.Builder request(long id, String command) {

@@ -169,7 +169,7 @@ final class OpenApiContractTest {
     @Order(1)
     void theDocumentIsValidAndItsExamplesMatchItsSchemas() {
         wrong.addAll(document.faults());
-        document.withoutDescription().forEach(name -> wrong.add(name + " needs a line in openapi/fields*.txt"));
+        document.withoutDescription().forEach(name -> wrong.add(name + " needs a description in its Field"));
         for (HttpRoute route : routes) {
             JsonNode operation = document.operation(route);
             for (JsonNode media : operation.findParents("examples")) {
