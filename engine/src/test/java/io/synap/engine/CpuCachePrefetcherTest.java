@@ -22,7 +22,7 @@ class CpuCachePrefetcherTest {
     @Test
     void lookaheadChangesNothingAndReleasesAllLocks() {
         try (EngineFixture store = new EngineFixture(new EngineOptions(42, AccessTracking.LRU, 1 << 20))) {
-            SplittableRandom random = RandomTestSeed.random("LookaheadTest");
+            SplittableRandom random = RandomTestSeed.random("CpuCachePrefetcherTest");
             for (int i = 0; i < KEYS; i++) {
                 // Values of every kind: empty, small, several lines, in pieces.
                 int length = i % 1000 == 0 ? KeyValueEntry.INLINE_VALUE_BYTES_MAX + 1 : random.nextInt(300);

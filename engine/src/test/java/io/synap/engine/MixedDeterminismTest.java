@@ -45,7 +45,7 @@ final class MixedDeterminismTest {
         }
     }
 
-    private final SplittableRandom random = RandomTestSeed.random("MixedHistoryTest");
+    private final SplittableRandom random = RandomTestSeed.random("MixedDeterminismTest");
     private final List<Logged> log = new ArrayList<>();
     private final List<Reading> readings = new ArrayList<>();
 

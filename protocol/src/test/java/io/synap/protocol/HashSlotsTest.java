@@ -31,7 +31,7 @@ class HashSlotsTest {
     @Test
     void everyLengthAgreesWithTheDefinitionBitByBit() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.out.println("SlotsTest: -Dsynap.seed=" + seed);
+        System.out.println("HashSlotsTest: -Dsynap.seed=" + seed);
         SplittableRandom random = new SplittableRandom(seed);
         for (int round = 0; round < 20_000; round++) {
             byte[] name = new byte[random.nextInt(70)];

@@ -31,7 +31,7 @@ final class RetrySessionTest {
     @Test
     void theLowestUnansweredNumberIsCorrect() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
-        LOG.log(System.Logger.Level.INFO, "SessionTest -Dsynap.seed=" + seed);
+        LOG.log(System.Logger.Level.INFO, "RetrySessionTest -Dsynap.seed=" + seed);
         Random random = new Random(seed);
         RetrySession session = new RetrySession();
         TreeSet<Long> open = new TreeSet<>();

@@ -37,7 +37,7 @@ final class ProtoArgumentParserTest {
 
     @Test
     void everyRequestIsReadAsItWas() {
-        Random random = RandomValues.seeded("ProtoInputTest");
+        Random random = RandomValues.seeded("ProtoArgumentParserTest");
         RandomValues values = new RandomValues(random);
         for (int i = 0; i < FRAMES; i++) {
             ClientFrame.Builder frame = ClientFrame.newBuilder();
@@ -60,7 +60,7 @@ final class ProtoArgumentParserTest {
 
     @Test
     void damageIsMalformedAndNothingElse() {
-        Random random = RandomValues.seeded("ProtoInputTest damage");
+        Random random = RandomValues.seeded("ProtoArgumentParserTest damage");
         RandomValues values = new RandomValues(random);
         int refused = 0;
         for (int i = 0; i < FRAMES; i++) {

@@ -46,7 +46,7 @@ final class ProtoResultEncoderTest {
 
     @Test
     void everyValueIsReadAsItWasAndIsAsShortAsItCanBe() {
-        Random random = RandomValues.seeded("ProtoOutputTest");
+        Random random = RandomValues.seeded("ProtoResultEncoderTest");
         RandomValues values = new RandomValues(random);
         for (int i = 0; i < VALUES; i++) {
             frame.clear();
@@ -71,7 +71,7 @@ final class ProtoResultEncoderTest {
 
     @Test
     void membersOfEventsAreSharedBySubscriptions() throws InvalidProtocolBufferException {
-        RandomValues values = new RandomValues(RandomValues.seeded("ProtoOutputTest events"));
+        RandomValues values = new RandomValues(RandomValues.seeded("ProtoResultEncoderTest events"));
         for (int i = 0; i < VALUES / 10; i++) {
             frame.clear();
             ProtoResultEncoder members = ProtoResultEncoder.ofEvent(16);

@@ -144,7 +144,7 @@ class ConcurrentPipelinesTest {
     @Test
     void everyClientGetsItsRepliesInOrderAndLeavesNothingBehind() throws Exception {
         long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.out.println("ManyPipelinesTest: -Dsynap.seed=" + seed);
+        System.out.println("ConcurrentPipelinesTest: -Dsynap.seed=" + seed);
         SplittableRandom random = new SplittableRandom(seed);
         try (RespTestServer server = RespTestServer.onOneLoop();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
