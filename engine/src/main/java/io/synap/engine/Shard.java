@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads hold the lock for about a microsecond per request, and nothing may block meanwhile. Only the server's units hold the
  * locks of several shards, or hold them for longer.
  *
- * <p>The methods for keys and rooms use the database that it {@linkplain #show shows}; an operation has its own.
+ * <p>The methods for keys and rooms use the database that it has {@linkplain #selectDatabase selected}; an operation has its own.
  */
 public final class Shard extends ShardKeys {
     /** Is notified, under the shard's lock, when something can be read or received that could not be before. */

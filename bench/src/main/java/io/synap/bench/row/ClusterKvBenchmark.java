@@ -5,11 +5,11 @@ import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
 import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.harness.ServersUnderTest;
+import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.load.TaskMeasurementWindow;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.MetricDirection;
@@ -101,7 +101,7 @@ final class ClusterKvBenchmark implements BenchmarkRow {
                     CpuTimeSample.now(server::cpuMicros).since(before).serverMicrosEach(count));
             return rate;
         };
-        TaskMeasurementWindow<Double> window = new TaskMeasurementWindow<>("measuring " + work.title(), load);
+        BackgroundTaskTimer<Double> window = new BackgroundTaskTimer<>("measuring " + work.title(), load);
         if (work.besideWrites()) {
             OpenLoopGenerator.Outcome written = writes(server).run(window);
             into.add(name, WRITES_P99, written.latencyNanos().getValueAtPercentile(99) / NANOS_PER_MILLI);

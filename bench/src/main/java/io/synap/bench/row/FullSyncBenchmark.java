@@ -3,15 +3,15 @@ package io.synap.bench.row;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.BenchmarkSnapshotTrigger;
 import io.synap.bench.harness.ReplicaUnderTest;
 import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.harness.ServersUnderTest;
-import io.synap.bench.harness.SnapshotRequester;
 import io.synap.bench.harness.WorkloadSettings;
+import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
-import io.synap.bench.load.TaskMeasurementWindow;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
@@ -46,8 +46,8 @@ final class FullSyncBenchmark implements BenchmarkRow {
                         primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());
                 // This warms up the server, and lets the disk finish writing the loaded data.
                 var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(settings.steady()));
-                SnapshotRequester.awaitNextSecond(primary);
-                samples.add(source.name(), "replica.sync.snapshot", SnapshotRequester.take(primary));
+                BenchmarkSnapshotTrigger.awaitNextSecond(primary);
+                samples.add(source.name(), "replica.sync.snapshot", BenchmarkSnapshotTrigger.take(primary));
                 for (int round = 0; round < settings.rounds(); round++) {
                     try (ReplicaUnderTest replica = new ReplicaUnderTest(stage, source)) {
                         round(stage, primary, replica, plan, samples);
@@ -79,7 +79,7 @@ final class FullSyncBenchmark implements BenchmarkRow {
             SampleCollector samples)
             throws IOException {
         double steady = p99(plan, MeasurementWindow.of(stage.settings().steady()));
-        TaskMeasurementWindow<Copy> window = new TaskMeasurementWindow<>("copying", () -> copy(primary, replica));
+        BackgroundTaskTimer<Copy> window = new BackgroundTaskTimer<>("copying", () -> copy(primary, replica));
         double during = p99(plan, window);
         Copy copy = window.result();
         replica.awaitSameAs(primary);

@@ -4,9 +4,9 @@ import io.synap.bench.broker.BrokerClient;
 import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkSnapshotTrigger;
 import io.synap.bench.harness.BenchmarkTarget;
 import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.SnapshotRequester;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.MetricDirection;
@@ -102,7 +102,7 @@ final class QueueDepthBenchmark implements BenchmarkRow {
             }
             long beforeSnapshot = from + (to - from) / 10 * 9;
             fill(server, queue, beforeSnapshot - from);
-            SnapshotRequester.take(server);
+            BenchmarkSnapshotTrigger.take(server);
             fill(server, queue, to - beforeSnapshot);
             running(server).requireHeld(queue, to);
             server.stopCleanly();

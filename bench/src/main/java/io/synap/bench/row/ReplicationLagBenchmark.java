@@ -5,10 +5,10 @@ import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.ReplicaUnderTest;
 import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.harness.ServersUnderTest;
+import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.load.TaskMeasurementWindow;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
@@ -64,7 +64,7 @@ final class ReplicationLagBenchmark implements BenchmarkRow {
 
     private static Histogram round(BenchmarkEnvironment stage, BenchServer primary, BenchServer replica)
             throws IOException {
-        TaskMeasurementWindow<Histogram> window = new TaskMeasurementWindow<>(
+        BackgroundTaskTimer<Histogram> window = new BackgroundTaskTimer<>(
                 "reading from the replica",
                 () -> probe(primary, replica, stage.settings().steady()));
         var _ = new OpenLoopGenerator(new OpenLoopGenerator.Plan(

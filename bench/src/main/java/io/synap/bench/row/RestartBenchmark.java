@@ -3,8 +3,8 @@ package io.synap.bench.row;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.BenchmarkSnapshotTrigger;
 import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.SnapshotRequester;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.RespClient;
@@ -100,7 +100,7 @@ final class RestartBenchmark implements BenchmarkRow {
                     client.text("SAVE");
                 }
             } else {
-                SnapshotRequester.take(server);
+                BenchmarkSnapshotTrigger.take(server);
                 ClosedLoopGenerator.load(server.port(), beforeSnapshot, keys, LOAD_CONNECTIONS);
             }
             BenchmarkSanityChecks.requireLoaded(server, keys);

@@ -5,11 +5,11 @@ import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.ReplicaUnderTest;
 import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.harness.ServersUnderTest;
+import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.load.TaskMeasurementWindow;
 import io.synap.bench.load.ThrottlingProxy;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.MetricDirection;
@@ -56,8 +56,8 @@ final class SlowReplicaBenchmark implements BenchmarkRow {
             replica.follow(link.port());
             replica.awaitCopy();
             long receivedBefore = link.received();
-            TaskMeasurementWindow<Long> window =
-                    new TaskMeasurementWindow<>("watching the memory", () -> greatestKib(primary, slow));
+            BackgroundTaskTimer<Long> window =
+                    new BackgroundTaskTimer<>("watching the memory", () -> greatestKib(primary, slow));
             var _ = new OpenLoopGenerator(plan).run(window);
             double rate = (double) (link.received() - receivedBefore) / slow.toSeconds();
             if (rate < BYTES_PER_SECOND / 2.0) {

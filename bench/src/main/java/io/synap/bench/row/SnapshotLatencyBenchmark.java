@@ -3,13 +3,13 @@ package io.synap.bench.row;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.BenchmarkSnapshotTrigger;
 import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.harness.ServersUnderTest;
-import io.synap.bench.harness.SnapshotRequester;
+import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
-import io.synap.bench.load.TaskMeasurementWindow;
 import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.MetricDirection;
@@ -85,9 +85,9 @@ final class SnapshotLatencyBenchmark implements BenchmarkRow {
         OpenLoopGenerator.Plan plan = plan(stage, server);
         OpenLoopGenerator.Outcome steady = new OpenLoopGenerator(plan)
                 .run(MeasurementWindow.of(stage.settings().steady()));
-        TaskMeasurementWindow<Double> window =
-                new TaskMeasurementWindow<>("taking a snapshot", () -> SnapshotRequester.take(server));
-        SnapshotRequester.awaitNextSecond(server);
+        BackgroundTaskTimer<Double> window =
+                new BackgroundTaskTimer<>("taking a snapshot", () -> BenchmarkSnapshotTrigger.take(server));
+        BenchmarkSnapshotTrigger.awaitNextSecond(server);
         OpenLoopGenerator.Outcome during = new OpenLoopGenerator(plan).run(window);
         samples.add(server.name(), "snapshot.seconds", window.result());
         keep(samples, server, "steady", steady.latencyNanos());

@@ -2,12 +2,12 @@ package io.synap.protocol.table;
 
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.Route.post;
+import static io.synap.protocol.table.CommonCollectionFields.KEYS;
 import static io.synap.protocol.table.RespCommandMapping.echo;
 import static io.synap.protocol.table.RespCommandMapping.ifGiven;
 import static io.synap.protocol.table.RespCommandMapping.lengthOf;
 import static io.synap.protocol.table.RespCommandMapping.mapping;
 import static io.synap.protocol.table.RespCommandMapping.word;
-import static io.synap.protocol.table.SharedMappingFields.KEYS;
 
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Result;

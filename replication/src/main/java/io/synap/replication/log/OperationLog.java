@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The log of applied operations of a node. Thread-safe; the operations of a shard are appended under its lock, in the
  * order of their sequences.
  *
- * <p>Appending copies the operation into a ring buffer in native memory. After {@link #hasRoom} it never waits,
+ * <p>Appending copies the operation into a ring buffer in native memory. After {@link #hasCapacity} it never waits,
  * allocates or does I/O. One thread writes the published records and, under {@link FsyncPolicy#ALWAYS}, syncs them:
  * everything appended during one fsync shares the next one. Under the other policies a separate thread syncs, so that
  * no request waits for the disk.
@@ -99,7 +99,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return bytes <= options.inlineBytesMax() || chain.hasCapacityFor(bytes);
     }
 
-    /** Waits until {@link #hasRoom} is true. Not for event loops. */
+    /** Waits until {@link #hasCapacity} is true. Not for event loops. */
     public void awaitCapacity(long bytes) throws IOException {
         while (!hasCapacity(bytes)) {
             if (failed()) {

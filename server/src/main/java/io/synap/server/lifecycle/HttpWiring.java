@@ -49,7 +49,7 @@ import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.http.HttpLimits;
 import io.synap.server.transport.http.HttpMetrics;
 import io.synap.server.transport.http.SubscriptionTransport;
-import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
@@ -170,7 +170,7 @@ final class HttpWiring implements ServerAdmin {
                 tls,
                 peers,
                 config.server().eventLoopCount(),
-                new OriginGuard(http.origins(), http.serverNames(), http.isExposed()),
+                new CorsOriginGuard(http.origins(), http.serverNames(), http.isExposed()),
                 new TrustedProxies(http.trustedProxies()),
                 services,
                 limits(http),

@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Controls each reply from its handler until it is sent: it waits for log capacity (see {@link LogBackpressureQueue}), writes
+ * Controls each reply from its handler until it is sent: it waits for log capacity (see {@link WalBackpressureQueue}), writes
  * slices, waits for messages and events, and waits for the disk. Every exception becomes an error reply. Confined to
  * one event loop.
  */
@@ -47,7 +47,7 @@ public final class ReplyScheduler {
     private final CommandLimits limits;
     private final LogSyncBarrier gate;
     private final ReplicaAckBarrier replicas;
-    private final LogBackpressureQueue waiting;
+    private final WalBackpressureQueue waiting;
     private boolean inBatch;
     private @Nullable PendingReply running;
 
@@ -66,7 +66,7 @@ public final class ReplyScheduler {
         this.limits = limits;
         this.gate = gate;
         this.replicas = replicas;
-        this.waiting = new LogBackpressureQueue(access, loop, limits);
+        this.waiting = new WalBackpressureQueue(access, loop, limits);
     }
 
     /** Starts several replies that share one time. {@link #endBatch} must follow in the same turn. */

@@ -5,7 +5,7 @@ import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.socket.SharedEphemeralPorts;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -39,7 +39,7 @@ public final class HttpApiServer {
             ListenerTls tls,
             PeerTls peers,
             int loops,
-            OriginGuard origins,
+            CorsOriginGuard origins,
             TrustedProxies proxies,
             HttpCommandProvider services,
             HttpLimits limits,

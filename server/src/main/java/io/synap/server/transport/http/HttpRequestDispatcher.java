@@ -18,8 +18,8 @@ import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.header.ContentTypes;
+import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.header.OriginGuard;
 import io.synap.server.transport.http.header.QueryString;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -47,7 +47,7 @@ final class HttpRequestDispatcher {
     private final CommandExecutor commands;
     private final RouteTable routes;
     private final RouteTable sockets;
-    private final OriginGuard origins;
+    private final CorsOriginGuard origins;
     private final HttpLimits limits;
     private final HttpConnectionTracker connections;
     private final RequestIdGenerator requestIds;
@@ -64,7 +64,7 @@ final class HttpRequestDispatcher {
             CommandExecutor commands,
             RouteTable routes,
             RouteTable sockets,
-            OriginGuard origins,
+            CorsOriginGuard origins,
             HttpLimits limits,
             HttpConnectionTracker connections,
             RequestIdGenerator requestIds,

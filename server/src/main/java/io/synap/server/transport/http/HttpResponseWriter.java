@@ -10,8 +10,8 @@ import io.synap.server.core.logging.LogContext;
 import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.header.OriginGuard;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -249,7 +249,7 @@ final class HttpResponseWriter {
             headers.add(HeaderNames.VERSION, number);
             headers.add(HeaderNames.ETAG, '"' + number + exchange.form + '"');
         }
-        if (exchange.connection.secure && !OriginGuard.isLoopback(exchange.request())) {
+        if (exchange.connection.secure && !CorsOriginGuard.isLoopback(exchange.request())) {
             headers.add(HeaderNames.STRICT_TRANSPORT, HeaderNames.ONE_YEAR);
         }
         String origin = exchange.origin;

@@ -33,7 +33,7 @@ final class ShardGroupForwarder {
 
     /** A forwarded request without a reply. */
     private static final class ForwardedRequest {
-        final WebSocketRequestCall call;
+        final WebSocketCommandCall call;
 
         /** The one that decides where it goes. */
         int shard;
@@ -54,7 +54,7 @@ final class ShardGroupForwarder {
         /** The time in another group does not count, because a request can wait for messages there. */
         long deadlineNanos = sentNanos + WAIT_NANOS_MAX;
 
-        ForwardedRequest(WebSocketRequestCall call, int shard, long shards, @Nullable String follows) {
+        ForwardedRequest(WebSocketCommandCall call, int shard, long shards, @Nullable String follows) {
             this.call = call;
             this.shard = shard;
             this.shards = shards;
@@ -101,7 +101,7 @@ final class ShardGroupForwarder {
     private final WebSocketConnection connection;
     private final ShardGroupTopology groups;
 
-    /** By {@link WebSocketRequestCall#number}, which is the client's order. */
+    /** By {@link WebSocketCommandCall#number}, which is the client's order. */
     private final TreeMap<Long, ForwardedRequest> requests = new TreeMap<>();
 
     /** By the numbers of the requests that open them. */
@@ -139,7 +139,7 @@ final class ShardGroupForwarder {
     }
 
     /** Takes a request. The next turn sends it. */
-    void add(WebSocketRequestCall call, int shard, long shards) {
+    void add(WebSocketCommandCall call, int shard, long shards) {
         String follows = asked;
         asked = null;
         ForwardedRequest request = new ForwardedRequest(call, shard, follows == null ? shards : 0, follows);
@@ -242,7 +242,7 @@ final class ShardGroupForwarder {
         link.busyShards |= request.shards;
         request.link = link;
         request.sentNanos = now;
-        WebSocketRequestCall call = request.call;
+        WebSocketCommandCall call = request.call;
         String opens = Objects.requireNonNullElse(call.subscriptionName(), "");
         link.send(
                 new ForwardingHeader(call.number(), request.shards, reopened, call.ageMillis(), opens), call.encoded());

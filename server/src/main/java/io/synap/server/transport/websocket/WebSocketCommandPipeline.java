@@ -192,20 +192,20 @@ final class WebSocketCommandPipeline {
     private void execute(SubprotocolCodec.Request request, @Nullable MessageHeapReservation taken) {
         ForwardingHeader forwardingHeader = link == null ? null : link.admit();
         if (link == null || forwardingHeader != null) {
-            run(new WebSocketRequestCall(connection, request, session, ++executed, forwardingHeader), taken);
+            run(new WebSocketCommandCall(connection, request, session, ++executed, forwardingHeader), taken);
         } else if (taken != null) {
             taken.commandDone();
         }
     }
 
     /** Executes a request that was meant for another group, because its shard is served here by now. */
-    void executeAgain(WebSocketRequestCall call) {
+    void executeAgain(WebSocketCommandCall call) {
         MessageHeapReservation taken = memory == null ? null : memory.remove(call);
         call.abandon();
         run(call.again(), taken);
     }
 
-    private void run(WebSocketRequestCall call, @Nullable MessageHeapReservation taken) {
+    private void run(WebSocketCommandCall call, @Nullable MessageHeapReservation taken) {
         inFlight++;
         if (taken != null) {
             IdentityHashMap<WebSocketCall, MessageHeapReservation> all = memory;
@@ -240,7 +240,7 @@ final class WebSocketCommandPipeline {
     }
 
     /** Forwards a request to another group. */
-    void forward(WebSocketRequestCall call, int shard, long shards) {
+    void forward(WebSocketCommandCall call, int shard, long shards) {
         if (forwarder == null) {
             forwarder = new ShardGroupForwarder(connection);
         }

@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.CorsOriginGuard;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.http.HttpResponse;
@@ -28,7 +28,7 @@ final class CrossOriginTest {
 
     @BeforeAll
     void start() {
-        server = new HttpServerFixture(List.of(OriginGuard.LOOPBACK, "https://app.example.com:8443"));
+        server = new HttpServerFixture(List.of(CorsOriginGuard.LOOPBACK, "https://app.example.com:8443"));
     }
 
     @AfterAll

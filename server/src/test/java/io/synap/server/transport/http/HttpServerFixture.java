@@ -44,7 +44,7 @@ import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.lifecycle.ExtensionWiring;
 import io.synap.server.lifecycle.family.CommandServices;
 import io.synap.server.lifecycle.mcp.McpLogTools;
-import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import io.synap.server.transport.mcp.McpLongPollRegistry;
@@ -163,7 +163,7 @@ final class HttpServerFixture implements AutoCloseable {
                 null,
                 false,
                 WebSocketSettings.DEFAULTS,
-                new OriginGuard(origins),
+                new CorsOriginGuard(origins),
                 TrustedProxies.NONE,
                 AccessControl.OPEN,
                 ListenerTls.NONE,
@@ -171,7 +171,7 @@ final class HttpServerFixture implements AutoCloseable {
     }
 
     /** A server behind proxies. */
-    HttpServerFixture(OriginGuard origins, TrustedProxies proxies) {
+    HttpServerFixture(CorsOriginGuard origins, TrustedProxies proxies) {
         this(
                 LIMITS,
                 newEngine(),
@@ -209,8 +209,8 @@ final class HttpServerFixture implements AutoCloseable {
                 EVENTS);
     }
 
-    private static OriginGuard loopback() {
-        return new OriginGuard(List.of(OriginGuard.LOOPBACK));
+    private static CorsOriginGuard loopback() {
+        return new CorsOriginGuard(List.of(CorsOriginGuard.LOOPBACK));
     }
 
     HttpServerFixture(
@@ -238,7 +238,7 @@ final class HttpServerFixture implements AutoCloseable {
             @Nullable NodePersistence kept,
             boolean gated,
             WebSocketSettings webSockets,
-            OriginGuard origins,
+            CorsOriginGuard origins,
             TrustedProxies proxies,
             AccessControl control,
             ListenerTls tls,

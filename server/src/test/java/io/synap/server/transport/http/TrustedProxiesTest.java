@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.transport.http.header.OriginGuard;
+import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.TrustedProxies;
 import java.io.IOException;
 import java.util.List;
@@ -21,8 +21,8 @@ final class TrustedProxiesTest {
 
     @BeforeAll
     void start() {
-        OriginGuard origins =
-                new OriginGuard(List.of("https://*.example.org"), List.of("synap.example.com", "*.synap.svc"), true);
+        CorsOriginGuard origins = new CorsOriginGuard(
+                List.of("https://*.example.org"), List.of("synap.example.com", "*.synap.svc"), true);
         server = new HttpServerFixture(origins, new TrustedProxies(List.of("127.0.0.1", "10.0.0.0/8", "fd00::/8")));
         direct = new HttpServerFixture(origins, TrustedProxies.NONE);
     }

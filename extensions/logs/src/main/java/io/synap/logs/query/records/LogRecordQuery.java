@@ -128,7 +128,7 @@ public final class LogRecordQuery {
     private final Map<String, String> asked;
 
     /**
-     * @param arguments of a command that is {@link #declare}d; those that are no filters are ignored
+     * @param arguments of a command; those that are no filters are ignored
      * @throws SynapException INVALID_ARGUMENT
      */
     public LogRecordQuery(LogProjectStore store, String project, ObjectNode arguments) {

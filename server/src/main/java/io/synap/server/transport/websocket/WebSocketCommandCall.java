@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A command that arrived in a message. Confined to its event loop. */
-final class WebSocketRequestCall extends WebSocketCall {
+final class WebSocketCommandCall extends WebSocketCall {
     /** How often a request can come back from other groups and be forwarded again. Each time a shard has moved. */
     private static final int ATTEMPTS_MAX = 100;
 
@@ -71,7 +71,7 @@ final class WebSocketRequestCall extends WebSocketCall {
      * @param session the session that the connection named last
      * @param number its place among the requests of the connection, from 1
      */
-    WebSocketRequestCall(
+    WebSocketCommandCall(
             WebSocketConnection connection,
             SubprotocolCodec.Request request,
             SessionId session,
@@ -89,8 +89,8 @@ final class WebSocketRequestCall extends WebSocketCall {
     }
 
     /** A new attempt of the same request. */
-    WebSocketRequestCall again() {
-        WebSocketRequestCall next = new WebSocketRequestCall(connection, request, session, number, forwardingHeader);
+    WebSocketCommandCall again() {
+        WebSocketCommandCall next = new WebSocketCommandCall(connection, request, session, number, forwardingHeader);
         next.attempts = attempts + 1;
         next.waitedMillis = ageMillis();
         next.subscriptionName(subscriptionName());

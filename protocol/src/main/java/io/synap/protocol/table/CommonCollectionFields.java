@@ -4,7 +4,7 @@ import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Result;
 
 /** The arguments and results that several types of collections share. Immutable. */
-final class SharedMappingFields {
+final class CommonCollectionFields {
     static final Argument KEY = FieldType.KEY.named("key", "The key.");
     static final Argument VALUE = FieldType.VALUE.named(
             "value", "The value. A string is stored as its text, other JSON as compact JSON text.");
@@ -41,5 +41,5 @@ final class SharedMappingFields {
     static final Result MEMBERS_RESULT = RespReplyConversion.VALUES.named("members", "The members.");
     static final Result COUNT_RESULT = RespReplyConversion.INTEGER.named("count", "The number of items.");
 
-    private SharedMappingFields() {}
+    private CommonCollectionFields() {}
 }

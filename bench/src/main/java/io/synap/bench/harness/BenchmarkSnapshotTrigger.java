@@ -9,11 +9,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** Triggers snapshots on a server. Thread-safe, no state. */
-public final class SnapshotRequester {
+public final class BenchmarkSnapshotTrigger {
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(5);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private SnapshotRequester() {}
+    private BenchmarkSnapshotTrigger() {}
 
     /** Returns the seconds from BGSAVE until LASTSAVE changes, accurate to about ten milliseconds. */
     public static double take(BenchServer server) throws IOException {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * a page resolves to loopback (DNS rebinding), the name in Host reveals it. Programs send no such headers, or name the
  * server itself as the origin.
  */
-public final class OriginGuard {
+public final class CorsOriginGuard {
     /** As an allowed origin: every page that this machine serves, on any port. */
     public static final String LOOPBACK = "loopback";
 
@@ -35,7 +35,7 @@ public final class OriginGuard {
      *
      * @param origins {@link #LOOPBACK}, and others in the form that browsers send
      */
-    public OriginGuard(List<String> origins) {
+    public CorsOriginGuard(List<String> origins) {
         this(origins, List.of(), false);
     }
 
@@ -44,7 +44,7 @@ public final class OriginGuard {
      *     beginning
      * @param exposed whether other machines can reach the server, by its IP addresses too
      */
-    public OriginGuard(List<String> origins, List<String> names, boolean exposed) {
+    public CorsOriginGuard(List<String> origins, List<String> names, boolean exposed) {
         this.loopback = origins.contains(LOOPBACK);
         this.origins = origins.stream().filter(each -> !each.equals(LOOPBACK)).toList();
         this.names = names;

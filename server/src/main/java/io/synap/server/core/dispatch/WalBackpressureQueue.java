@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Backpressure: replies that wait for log capacity. Confined to one event loop. Their connections are not read in the
  * meantime, which bounds their number.
  */
-final class LogBackpressureQueue {
+final class WalBackpressureQueue {
     private final ShardAccessor access;
     private final Executor loop;
     private final long waitNanosMax;
@@ -19,7 +19,7 @@ final class LogBackpressureQueue {
 
     private record Waiter(PendingReply reply, Consumer<PendingReply> resume) {}
 
-    LogBackpressureQueue(ShardAccessor access, Executor loop, CommandLimits limits) {
+    WalBackpressureQueue(ShardAccessor access, Executor loop, CommandLimits limits) {
         this.access = access;
         this.loop = loop;
         this.waitNanosMax = limits.logCapacityTimeoutMillis() * 1_000_000;

@@ -10,13 +10,13 @@ import java.util.concurrent.CompletionException;
  * The time that a task takes. The task runs on a thread of its own, so that the generator, which calls {@link #open},
  * never waits for it. Thread-safe; for one run.
  */
-public final class TaskMeasurementWindow<T> implements MeasurementWindow {
+public final class BackgroundTaskTimer<T> implements MeasurementWindow {
     private final String doing;
     private final Callable<T> task;
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
     /** @param doing completes "while …" in the message of a failure */
-    public TaskMeasurementWindow(String doing, Callable<T> task) {
+    public BackgroundTaskTimer(String doing, Callable<T> task) {
         this.doing = doing;
         this.task = task;
     }
