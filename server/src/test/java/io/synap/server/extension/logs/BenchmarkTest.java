@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.SynapClient;
 import io.synap.logs.store.MetadataStore;
-import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import java.nio.file.Path;
 import java.util.concurrent.locks.LockSupport;
@@ -75,13 +74,14 @@ class BenchmarkTest {
             IntStream.range(0, 40).forEach(i -> server.client().kv().blocking().set("k" + i, "x".repeat(500_000)));
             var _ = server.post(PATH, "{\"duration_ms\":10000,\"families\":[\"kv\",\"pubsub\"]}")
                     .ok();
-            // The run checks the free memory before its first write, and has another error for that.
-            Eventually.until(() -> server.client().kv().blocking().size() > 40);
             var _ = server.post(
                             "/api/v1/command",
                             "{\"command\":\"config.set\",\"payload\":{\"name\":\"memory.max\",\"value\":\"16mb\"}}")
                     .ok();
-            assertThat(ended(server).path("error").asText()).contains("used memory");
+            JsonNode run = ended(server);
+            assertThat(run.path("status").asText()).isEqualTo("failed");
+            // A write or the run's periodic check meets the limit first.
+            assertThat(run.path("error").asText()).containsAnyOf("used memory", "free memory below maxmemory");
         }
     }
 
