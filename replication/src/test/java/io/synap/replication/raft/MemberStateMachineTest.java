@@ -9,6 +9,7 @@ import io.synap.replication.raft.MemberStateMachine.State;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.assertj.core.api.ThrowingConsumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,7 +97,7 @@ final class MemberStateMachineTest {
         return member;
     }
 
-    private MemberStateMachine start(boolean hasRaftLog, AppliedIndex appliedIndex) throws IOException {
+    private MemberStateMachine start(boolean hasRaftLog, @Nullable AppliedIndex appliedIndex) throws IOException {
         return new MemberStateMachine(new DiskFileStore(), folder, hasRaftLog, appliedIndex);
     }
 }

@@ -59,7 +59,7 @@ class ListQuerySchemaTest {
             arguments.put(each.substring(0, each.indexOf('=')), each.substring(each.indexOf('=') + 1));
         }
         ExtensionRequest request =
-                new ExtensionRequest(arguments, Map.of(), InputStream.nullInputStream(), NOBODY, null);
+                new ExtensionRequest(arguments, Map.of(), InputStream.nullInputStream(), NOBODY, new ExhaustedHeap());
         return ((ExtensionReply.Value) FIELDS.answer(request, rows.stream(), row -> row)).json();
     }
 
@@ -169,5 +169,17 @@ class ListQuerySchemaTest {
     void likeDoesNotBacktrack() {
         assertThat(new SqlLikePattern("%a".repeat(100) + "%b").test("a".repeat(65_536)))
                 .isFalse();
+    }
+
+    private static final class ExhaustedHeap implements ExtensionRequest.Heap {
+        @Override
+        public boolean take(long bytes) {
+            return false;
+        }
+
+        @Override
+        public void refund(long bytes) {
+            throw new AssertionError("nothing was taken");
+        }
     }
 }
