@@ -39,6 +39,8 @@ final class PublicApiSurface {
         names.addRoutes(openApi);
         metrics.lines()
                 .filter(line -> line.startsWith("# TYPE "))
+                // These appear only after a garbage collection.
+                .filter(line -> !line.matches("# TYPE jvm_gc_(pause|concurrent_phase).*"))
                 .forEach(line -> names.facts.add("metric " + line.substring("# TYPE ".length())));
         names.addRedisCommands(respPort);
         try (CommandContext here = CommandContext.ofProcess()) {

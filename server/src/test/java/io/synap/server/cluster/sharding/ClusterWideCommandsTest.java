@@ -43,8 +43,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What has no single shard looks the same from both groups. Group 2 serves the names with {far}. The tests with a number come last,
- * because they create accounts and stop servers.
+ * What has no single shard looks the same from both groups. Group 2 serves the names with {far}. The tests that create
+ * accounts and stop servers come last.
  */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -119,7 +119,9 @@ class ClusterWideCommandsTest {
         return SynapClient.connect("127.0.0.1:" + groups.httpPort(group));
     }
 
+    /** DBSIZE also counts the rooms that other tests create. */
     @Test
+    @Order(0)
     void commandsOnAllKeysReachBothGroups() {
         List<String> keys = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
@@ -205,7 +207,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void aTraceSaysThatAnotherGroupHasCapacitysAndQueues() {
+    void aTraceSaysThatAnotherGroupHasRoomsAndQueues() {
         List<String> near = List.of("a", "b", "c", "d", "e", "f");
         for (String room : near) {
             groups.call(1, "XADD", "trace-" + room, "*", "event", "e", "correlation_id", "tx", "headers", "no object");
