@@ -128,7 +128,7 @@ class AiGuardsTest {
         FutureTask<AiGateway.Answer> call = new FutureTask<>(() -> ask(project, question, isGone));
         Thread thread = Thread.ofPlatform().start(call);
         Eventually.until(() -> thread.getState() == Thread.State.TIMED_WAITING
-                && List.of(thread.getStackTrace()).toString().contains("Question.await"));
+                && List.of(thread.getStackTrace()).toString().contains("AiRequest.await"));
         return call;
     }
 
