@@ -50,10 +50,7 @@ class ClusterAccountsTest {
                         "tls.key=" + authority.file("server.key"),
                         "tls.primary_ca=" + authority.authority());
                 HttpClient http = HttpClient.newBuilder().sslContext(trusting).build()) {
-            // The members listen before they have elected a leader.
-            Eventually.holds(() -> ask(http, members.get(0), "PUT", "/api/v1/kv/elected?raw=true", "", "1")
-                            .statusCode()
-                    < 300);
+            awaitLeader(http, members.get(0));
             assertThat(ask(http, members.get(0), "PUT", "/api/v1/kv/a?raw=true", "", "1")
                             .statusCode())
                     .isEqualTo(201);
@@ -110,6 +107,12 @@ class ClusterAccountsTest {
                 }
             });
         }
+    }
+
+    /** The members listen before they have elected a leader. */
+    private static void awaitLeader(HttpClient http, ServerProcess member) {
+        Eventually.holds(() ->
+                ask(http, member, "PUT", "/api/v1/kv/elected?raw=true", "", "1").statusCode() < 300);
     }
 
     private static HttpResponse<String> ask(
