@@ -89,6 +89,11 @@ final class StorageMetricsTest {
         try (NodePersistence stored = NodePersistence.open(
                 folder, PersistenceOptions.defaults(), disk.files(), engine, Clock.systemUTC(), new Random(1))) {
             telemetry.add(new PersistenceMetrics(stored));
+            assertThat(lines())
+                    .as("before the first fsync")
+                    .contains(
+                            "# TYPE synap_log_fsync_duration_seconds histogram",
+                            "# TYPE synap_storage_operation_duration_seconds histogram");
             long startNanos = System.nanoTime();
             disk.hold();
             try {

@@ -26,7 +26,7 @@ final class ConsumerProcessingMetrics implements MetricSource {
                     points.add(successes("ack"), "status", "success");
                     points.add(successes("nack") + successes("reject"), "status", "failed");
                 });
-        metrics.histogram(
+        metrics.sparseHistogram(
                 "event_processing_duration_seconds",
                 "Time from the last delivery of a room's event to its acknowledgement, in shared groups.",
                 points -> durations.forEach(points::add));

@@ -17,7 +17,7 @@ final class KvMetrics implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
         families.counter("kv_operations_total", "Key-value operations.", this::collectOperations);
-        families.histogram(
+        families.sparseHistogram(
                 "kv_operation_duration_seconds",
                 "Duration of key-value operations; in pipelined batches, the mean.",
                 points -> {

@@ -39,7 +39,7 @@ final class PerResourceMetrics implements MetricSource {
                 family.prefix() + "_operations_total",
                 "Operations on " + family.plural() + ".",
                 points -> forEach((place, name, operation) -> collectOutcomes(points, place, name, operation)));
-        families.histogram(
+        families.sparseHistogram(
                 family.prefix() + "_operation_duration_seconds",
                 "Duration of operations on " + family.plural() + "; in pipelined batches, the mean.",
                 points -> forEach((place, name, operation) -> {

@@ -35,7 +35,7 @@ public final class HookMetrics implements MetricSource {
                 "Calls to the backend of the application, by how they have ended.",
                 points -> calls.forEach(
                         (of, count) -> points.add(count.sum(), "hook", of.hook().text(), "result", of.result())));
-        to.histogram(
+        to.sparseHistogram(
                 "hook_duration_seconds",
                 "Time from the start of a call to the backend to its end.",
                 points -> durations.forEach((hook, times) -> points.add(times, "hook", hook.text())));

@@ -59,14 +59,21 @@ public final class MetricFamilies {
         family(name, "gauge", help, values, MetricFamilies::sum, MetricFamilyWriter::number);
     }
 
-    /** Adds a distribution. Empty ones are left out. */
+    /** Adds a distribution. An empty one is included, so that {@code rate()} counts its first value. */
     public void histogram(String name, String help, Consumer<Points<Histogram>> values) {
-        Consumer<Points<Histogram>> recorded = points -> values.accept((value, labels) -> {
-            if (value.count() > 0) {
-                points.add(value, labels);
-            }
-        });
-        family(name, "histogram", help, recorded, Histogram::plus, MetricFamilyWriter::histogram);
+        family(name, "histogram", help, values, Histogram::plus, MetricFamilyWriter::histogram);
+    }
+
+    /** Adds a distribution with many label values, most of them unused. Empty ones are left out. */
+    public void sparseHistogram(String name, String help, Consumer<Points<Histogram>> values) {
+        histogram(
+                name,
+                help,
+                points -> values.accept((value, labels) -> {
+                    if (value.count() > 0) {
+                        points.add(value, labels);
+                    }
+                }));
     }
 
     /** Adds a distribution with buckets of its own. */

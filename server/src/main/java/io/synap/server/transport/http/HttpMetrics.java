@@ -106,7 +106,7 @@ public final class HttpMetrics implements TrafficSource {
 
     private void histogram(
             MetricFamilies families, String name, String help, Function<HttpRouteMetrics, Histogram> histogram) {
-        families.histogram(
+        families.sparseHistogram(
                 name,
                 help,
                 points -> routes.forEach((key, route) ->
