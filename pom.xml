@@ -82,7 +82,7 @@
     <version.micrometer>1.17.2</version.micrometer>
     <version.minilm>1.19.0-beta29</version.minilm>
     <version.nats>2.25.1</version.nats>
-    <version.netty>4.2.17.Final</version.netty>
+    <version.netty>4.2.20.Final</version.netty>
     <version.nullaway>0.14.3</version.nullaway>
     <version.onnxruntime>1.20.0</version.onnxruntime>
     <version.opentelemetry>1.68.0</version.opentelemetry>
@@ -100,7 +100,7 @@
     <version.swagger-ui>5.35.1</version.swagger-ui>
     <version.teavm>0.16.0</version.teavm>
     <version.tomcat>10.1.48</version.tomcat>
-    <version.vertx>5.1.6</version.vertx>
+    <version.vertx>5.2.3</version.vertx>
   </properties>
 
   <dependencyManagement>
