@@ -4,10 +4,10 @@ import io.synap.bench.report.BenchmarkSuite;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.ComparedServerSelection;
 import io.synap.bench.server.ExternalServerProvider;
+import io.synap.bench.suite.SuitePlan;
 import io.synap.bench.suite.SuiteRegistry;
 import io.synap.bench.suite.SuiteRunOptions;
 import io.synap.bench.suite.SuiteRunner;
-import io.synap.bench.suite.SuiteServers;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.io.IOException;
 import java.util.Iterator;
@@ -104,8 +104,7 @@ final class SuiteOptions {
         }
         boolean failed = false;
         try (ChildProcessRegistry children = common.children()) {
-            SuiteServers.Ours ours =
-                    members -> members > 1 ? common.cluster(children, members) : ours(common, children);
+            SuitePlan.Ours ours = members -> members > 1 ? common.cluster(children, members) : ours(common, children);
             SuiteRunner runner = new SuiteRunner(children, ours, request, common.progress());
             for (var suite : rows(suites, children, ours).entrySet()) {
                 SuiteRunner.Outcome outcome = runner.run(suite.getKey(), suite.getValue(), chosen);
@@ -146,7 +145,7 @@ final class SuiteOptions {
 
     /** The subcommand of a suite has all its rows by default. */
     private Map<SuiteRegistry.Entry, List<String>> rows(
-            List<SuiteRegistry.Entry> suites, ChildProcessRegistry children, SuiteServers.Ours ours) {
+            List<SuiteRegistry.Entry> suites, ChildProcessRegistry children, SuitePlan.Ours ours) {
         try {
             return SuiteRegistry.choose(suites, rows, spec.parent() != null, children, ours);
         } catch (IllegalArgumentException e) {

@@ -9,6 +9,7 @@ import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -27,14 +28,8 @@ public record AmqpQueueClient(Type type) implements BrokerClient {
 
     /** The value of a queue's argument {@code x-queue-type}. */
     public enum Type {
-        CLASSIC("classic"),
-        QUORUM("quorum");
-
-        private final String argument;
-
-        Type(String argument) {
-            this.argument = argument;
-        }
+        CLASSIC,
+        QUORUM
     }
 
     @Override
@@ -45,12 +40,25 @@ public record AmqpQueueClient(Type type) implements BrokerClient {
     }
 
     Map<String, Object> arguments() {
-        return Map.of("x-queue-type", type.argument);
+        return Map.of("x-queue-type", type.name().toLowerCase(Locale.ROOT));
     }
 
     @Override
     public BrokerPublisher publisher(int port, String queue) throws IOException {
-        return new Confirmed(connect(port), queue);
+        Connection connection = connect(port);
+        Channel channel = connection.createChannel();
+        channel.confirmSelect();
+        byte[] payload = BenchmarkPayload.copy();
+        return BrokerPublisher.over(connection, count -> {
+            for (int i = 0; i < count; i++) {
+                channel.basicPublish(DEFAULT_EXCHANGE, queue, PERSISTENT, payload);
+            }
+            try {
+                channel.waitForConfirmsOrDie(CONFIRM_TIMEOUT_MILLIS);
+            } catch (TimeoutException e) {
+                throw new MeasurementException("RabbitMQ did not confirm", e);
+            }
+        });
     }
 
     @Override
@@ -76,38 +84,6 @@ public record AmqpQueueClient(Type type) implements BrokerClient {
             return factory.newConnection();
         } catch (TimeoutException e) {
             throw new IOException("RabbitMQ did not accept a connection in time", e);
-        }
-    }
-
-    /** Waits for the confirms of each batch. Confined to one thread. */
-    private static final class Confirmed implements BrokerPublisher {
-        private final Connection connection;
-        private final Channel channel;
-        private final String queue;
-        private final byte[] payload = BenchmarkPayload.copy();
-
-        Confirmed(Connection connection, String queue) throws IOException {
-            this.connection = connection;
-            this.queue = queue;
-            channel = connection.createChannel();
-            channel.confirmSelect();
-        }
-
-        @Override
-        public void publish(int count) throws IOException, InterruptedException {
-            for (int i = 0; i < count; i++) {
-                channel.basicPublish(DEFAULT_EXCHANGE, queue, PERSISTENT, payload);
-            }
-            try {
-                channel.waitForConfirmsOrDie(CONFIRM_TIMEOUT_MILLIS);
-            } catch (TimeoutException e) {
-                throw new MeasurementException("RabbitMQ did not confirm", e);
-            }
-        }
-
-        @Override
-        public void close() throws IOException {
-            connection.close();
         }
     }
 

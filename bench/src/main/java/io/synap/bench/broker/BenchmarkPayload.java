@@ -4,7 +4,7 @@ import io.synap.bench.system.MeasurementException;
 import java.nio.charset.StandardCharsets;
 
 /** The content of every message and event: the same 100 letters and digits. Thread-safe, no state. */
-final class BenchmarkPayload {
+public final class BenchmarkPayload {
     static final int BYTES = 100;
 
     private static final byte[] CONTENT =
@@ -13,7 +13,7 @@ final class BenchmarkPayload {
     private BenchmarkPayload() {}
 
     /** A separate copy for each client, because arrays can be modified. */
-    static byte[] copy() {
+    public static byte[] copy() {
         return CONTENT.clone();
     }
 

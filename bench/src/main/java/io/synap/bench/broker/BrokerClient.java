@@ -8,8 +8,8 @@ import java.io.IOException;
  * Thread-safe.
  */
 public interface BrokerClient {
-    /** Creates a durable queue or stream, which must not exist. */
-    void create(int port, String name) throws IOException, InterruptedException;
+    /** Creates a durable queue or stream, which must not exist. By default the first message creates it. */
+    default void create(int port, String name) throws IOException, InterruptedException {}
 
     BrokerPublisher publisher(int port, String name) throws IOException, InterruptedException;
 

@@ -1,15 +1,33 @@
 package io.synap.bench.broker;
 
+import java.io.Closeable;
 import java.io.IOException;
 
 /** A connection that receives and acknowledges messages, or reads events. Confined to one thread. */
-public interface BrokerConsumer extends AutoCloseable {
+public interface BrokerConsumer extends Closeable {
+    /** The action of {@link BrokerConsumer#take}. */
+    @FunctionalInterface
+    interface Action {
+        int take() throws IOException;
+    }
     /**
      * Receives and acknowledges up to a batch of messages; returns their number, or 0 after at most a tenth of a second
      * if there was none. Throws an exception if a message is not the {@link BenchmarkPayload}.
      */
     int take() throws IOException, InterruptedException;
 
-    @Override
-    void close() throws IOException;
+    /** A consumer that owns this connection. */
+    static BrokerConsumer over(Closeable connection, Action action) {
+        return new BrokerConsumer() {
+            @Override
+            public int take() throws IOException {
+                return action.take();
+            }
+
+            @Override
+            public void close() throws IOException {
+                connection.close();
+            }
+        };
+    }
 }

@@ -1,14 +1,11 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.LoadThreads;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -19,13 +16,13 @@ public final class ConnectionPool implements AutoCloseable {
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     private final int batch;
-    private final List<BrokerPublisher> publishers = new ArrayList<>();
-    private final List<BrokerConsumer> takers = new ArrayList<>();
-    private final ExecutorService threads;
+    final List<BrokerPublisher> publishers = new ArrayList<>();
+    final List<BrokerConsumer> takers = new ArrayList<>();
+    private final LoadThreads threads;
 
     private ConnectionPool(int size, int batch) {
         this.batch = batch;
-        this.threads = Executors.newFixedThreadPool(size);
+        this.threads = new LoadThreads(size);
     }
 
     public static ConnectionPool of(
@@ -52,7 +49,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     /** Publishes this many messages; returns the nanoseconds until the last one is confirmed. */
     public long publish(long count) throws IOException, InterruptedException {
-        List<Callable<Void>> shares = new ArrayList<>();
+        List<Callable<Long>> shares = new ArrayList<>();
         for (int i = 0; i < publishers.size(); i++) {
             BrokerPublisher publisher = publishers.get(i);
             long share = share(count, i, publishers.size());
@@ -60,7 +57,7 @@ public final class ConnectionPool implements AutoCloseable {
                 for (long left = share; left > 0; left -= batch) {
                     publisher.publish((int) Math.min(left, batch));
                 }
-                return null;
+                return share;
             });
         }
         return timed(shares);
@@ -74,19 +71,16 @@ public final class ConnectionPool implements AutoCloseable {
         if (count % ((long) batch * takers.size()) != 0) {
             throw new IllegalArgumentException(count + " is not a multiple of " + batch + " × " + takers.size());
         }
-        List<Callable<Void>> shares = new ArrayList<>();
+        List<Callable<Long>> shares = new ArrayList<>();
         for (int i = 0; i < takers.size(); i++) {
             BrokerConsumer taker = takers.get(i);
             long share = share(count, i, takers.size());
-            shares.add(() -> {
-                takeShare(taker, share);
-                return null;
-            });
+            shares.add(() -> takeShare(taker, share));
         }
         return timed(shares);
     }
 
-    private void takeShare(BrokerConsumer taker, long share) throws IOException, InterruptedException {
+    private long takeShare(BrokerConsumer taker, long share) throws IOException, InterruptedException {
         long lastSeen = System.nanoTime();
         for (long left = share; left > 0; ) {
             int taken = taker.take();
@@ -97,25 +91,16 @@ public final class ConnectionPool implements AutoCloseable {
                 throw new MeasurementException(left + " expected messages did not arrive");
             }
         }
+        return share;
     }
 
     private static long share(long count, int index, int size) {
         return count * (index + 1) / size - count * index / size;
     }
 
-    private long timed(List<Callable<Void>> shares) throws IOException, InterruptedException {
+    private long timed(List<Callable<Long>> shares) throws IOException, InterruptedException {
         long start = System.nanoTime();
-        try {
-            for (Future<Void> share : threads.invokeAll(shares)) {
-                share.get();
-            }
-        } catch (ExecutionException e) {
-            switch (e.getCause()) {
-                case IOException io -> throw io;
-                case MeasurementException unreal -> throw unreal;
-                case null, default -> throw new MeasurementException("the load failed: " + e.getCause(), e);
-            }
-        }
+        var _ = threads.sum(shares);
         return System.nanoTime() - start;
     }
 

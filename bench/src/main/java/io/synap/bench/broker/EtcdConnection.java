@@ -1,24 +1,17 @@
 package io.synap.bench.broker;
 
-import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.LoopbackSockets;
+import io.synap.bench.load.BufferedConnection;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 
 /**
  * Sends sequential gRPC calls to etcd, with a minimal HTTP/2 (RFC 9113) client. A library for gRPC would take its CPU
  * time from etcd's cores, while Synap is measured with a plain socket. Confined to one thread.
  */
-final class EtcdConnection implements KeyWriteClient.Link {
-
+final class EtcdConnection extends KvConnection {
     private static final byte[] PREFACE = RespClient.ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     private static final byte[] PUT = headers("Put");
     private static final byte[] RANGE = headers("Range");
@@ -41,35 +34,36 @@ final class EtcdConnection implements KeyWriteClient.Link {
     /** A gRPC message begins with a flag and its length. */
     private static final int PREFIX_BYTES = 5;
 
-    private final LoadRequestEncoder requests = new LoadRequestEncoder();
-    private final Socket socket;
-    private final DataInputStream in;
-    private final DataOutputStream out;
     private int stream = -1;
+    private final BufferedConnection link;
 
     EtcdConnection(int port) throws IOException {
-        socket = LoopbackSockets.socket(port);
-        in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-        out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
-        out.write(PREFACE);
+        link = new BufferedConnection(port);
+        link.out().put(PREFACE);
         frame(SETTINGS, 0, 0, new byte[0]);
         frame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW_BYTES).array());
     }
 
+    /** The calls are sequential. */
     @Override
-    public void set(long number) throws IOException {
-        byte[] key = requests.keyBytes(number);
-        byte[] value = requests.valueBytes(number);
-        ByteArrayOutputStream request = new ByteArrayOutputStream();
-        request.write(1 << 3 | 2);
-        sized(request, key);
-        request.write(2 << 3 | 2);
-        sized(request, value);
-        var _ = call(PUT, request.toByteArray());
+    public void set(long[] keys, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            ByteArrayOutputStream request = new ByteArrayOutputStream();
+            request.write(1 << 3 | 2);
+            sized(request, requests.keyBytes(keys[i]));
+            request.write(2 << 3 | 2);
+            sized(request, requests.valueBytes(keys[i]));
+            var _ = call(PUT, request.toByteArray());
+        }
     }
 
-    /** The number of all keys. */
-    long count() throws IOException {
+    @Override
+    public void get(long[] keys, int count) {
+        throw new UnsupportedOperationException("the keys of etcd are only written");
+    }
+
+    @Override
+    public long size() throws IOException {
         // The fields key and range_end are "\0", which means all keys; count_only is true.
         ByteBuffer answer = call(RANGE, new byte[] {1 << 3 | 2, 1, 0, 2 << 3 | 2, 1, 0, 9 << 3, 1});
         // The field header comes first. The field count follows unless it is 0.
@@ -90,7 +84,7 @@ final class EtcdConnection implements KeyWriteClient.Link {
                 END_STREAM,
                 stream,
                 data.put((byte) 0).putInt(message.length).put(message).array());
-        out.flush();
+        link.send();
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         boolean ended = false;
         while (!ended) {
@@ -105,11 +99,12 @@ final class EtcdConnection implements KeyWriteClient.Link {
 
     /** Returns whether the call has ended. */
     private boolean readFrame(ByteArrayOutputStream answer) throws IOException {
-        int lengthAndType = in.readInt();
+        int lengthAndType = link.need(Integer.BYTES).getInt();
         int type = lengthAndType & 0xff;
-        int flags = in.readUnsignedByte();
-        in.skipNBytes(4);
-        byte[] payload = in.readNBytes(lengthAndType >>> 8);
+        int flags = link.need(1).get();
+        link.take(Integer.BYTES);
+        byte[] payload = new byte[lengthAndType >>> 8];
+        link.need(payload.length).get(payload);
         if (type == RESET || type == GO_AWAY) {
             throw new MeasurementException("etcd has ended a call without an answer");
         } else if (type == DATA) {
@@ -121,11 +116,12 @@ final class EtcdConnection implements KeyWriteClient.Link {
         return type == HEADERS && (flags & END_STREAM) != 0;
     }
 
-    private void frame(int type, int flags, int ofStream, byte[] payload) throws IOException {
-        out.writeInt(payload.length << 8 | type);
-        out.writeByte(flags);
-        out.writeInt(ofStream);
-        out.write(payload);
+    private void frame(int type, int flags, int ofStream, byte[] payload) {
+        link.out()
+                .putInt(payload.length << 8 | type)
+                .put((byte) flags)
+                .putInt(ofStream)
+                .put(payload);
     }
 
     /** Literal fields without indexing (RFC 7541, section 6.2.2). */
@@ -155,6 +151,6 @@ final class EtcdConnection implements KeyWriteClient.Link {
 
     @Override
     public void close() throws IOException {
-        socket.close();
+        link.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.BufferedConnection;
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.RespClient;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.BufferedConnection;
+import io.synap.bench.load.LoopbackSockets;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -47,7 +49,7 @@ final class HazelcastMemberConnection implements AutoCloseable {
     private int id;
 
     HazelcastMemberConnection(int port) throws IOException {
-        link = new BufferedConnection(port, ByteOrder.LITTLE_ENDIAN);
+        link = new BufferedConnection(LoopbackSockets.socket(port), ByteOrder.LITTLE_ENDIAN);
     }
 
     /** Logs in, and returns the port of each partition's owner; 0 for a partition that has none yet. */
@@ -123,7 +125,7 @@ final class HazelcastMemberConnection implements AutoCloseable {
         id = (int) in.getLong();
         BufferedConnection.skip(in, 1);
         if (type == ERROR) {
-            BufferedConnection.skip(take(length - REPLY_BYTES), length - REPLY_BYTES);
+            link.take(length - REPLY_BYTES);
             // The first of a list of causes: its code, its class, its message.
             List<Field> cause = fields().getFirst().fields().getFirst().fields();
             throw new MeasurementException("Hazelcast answered %s: %s"

@@ -1,10 +1,11 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.BufferedConnection;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -14,7 +15,7 @@ import java.util.zip.CRC32C;
  * A connection to the only partition of a topic, in Kafka's protocol. It uses versions of the requests that have no
  * tagged fields, and record batches of format 2 without compression. Confined to one thread.
  */
-final class KafkaConnection implements AutoCloseable {
+final class KafkaConnection implements Closeable {
     /** The key of a request, and the version used. */
     private enum Api {
         PRODUCE(0, 3),
@@ -59,7 +60,7 @@ final class KafkaConnection implements AutoCloseable {
     private long next;
 
     KafkaConnection(int port, String topic) throws IOException {
-        this.link = new BufferedConnection(port, ByteOrder.BIG_ENDIAN);
+        this.link = new BufferedConnection(port);
         this.topic = RespClient.ascii(topic);
     }
 

@@ -17,33 +17,13 @@ public final class KafkaStreamClient implements BrokerClient {
     @Override
     public BrokerPublisher publisher(int port, String room) throws IOException {
         KafkaConnection link = new KafkaConnection(port, room);
-        return new BrokerPublisher() {
-            @Override
-            public void publish(int count) throws IOException {
-                link.produce(count);
-            }
-
-            @Override
-            public void close() throws IOException {
-                link.close();
-            }
-        };
+        return BrokerPublisher.over(link, link::produce);
     }
 
     @Override
     public BrokerConsumer taker(int port, String room, int batch) throws IOException {
         KafkaConnection link = new KafkaConnection(port, room);
-        return new BrokerConsumer() {
-            @Override
-            public int take() throws IOException {
-                return link.fetch(batch);
-            }
-
-            @Override
-            public void close() throws IOException {
-                link.close();
-            }
-        };
+        return BrokerConsumer.over(link, () -> link.fetch(batch));
     }
 
     @Override

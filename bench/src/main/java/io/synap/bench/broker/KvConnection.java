@@ -2,6 +2,7 @@ package io.synap.bench.broker;
 
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.system.MeasurementException;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.Arrays;
 
@@ -9,20 +10,22 @@ import java.util.Arrays;
  * A connection that sets and gets the numbered keys of {@link LoadRequestEncoder}, in a server's own protocol. The keys of one
  * call are sent together, and the call returns when all are answered. Confined to one thread.
  */
-public abstract class KvConnection implements AutoCloseable {
+public abstract class KvConnection implements Closeable {
     /** The maximum number of keys in one call. */
     public static final int BATCH_MAX = 512;
 
     public enum Protocol {
         RESP,
         MEMCACHED,
-        HAZELCAST;
+        HAZELCAST,
+        ETCD;
 
         public KvConnection connect(int port) throws IOException {
             return switch (this) {
                 case RESP -> new RespKvConnection(port);
                 case MEMCACHED -> new MemcachedConnection(port);
                 case HAZELCAST -> new HazelcastMapClient(port);
+                case ETCD -> new EtcdConnection(port);
             };
         }
     }
@@ -38,9 +41,6 @@ public abstract class KvConnection implements AutoCloseable {
 
     /** The number of keys in the server. */
     public abstract long size() throws IOException;
-
-    @Override
-    public abstract void close() throws IOException;
 
     /** @param length negative if there is no value */
     final void requireValue(long key, byte[] bytes, int from, int length) {

@@ -1,16 +1,15 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.BufferedConnection;
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /** The text protocol of memcached: pipelines of {@code set}, and one {@code get} for many keys. Confined to one thread. */
 final class MemcachedConnection extends KvConnection {
-    private static final int LINE_BYTES_MAX = 1024;
     private static final String ITEMS = "STAT curr_items ";
     private static final byte[] SET = RespClient.ascii("set ");
     private static final byte[] SET_END = RespClient.ascii(" 0 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
@@ -24,7 +23,7 @@ final class MemcachedConnection extends KvConnection {
     private final BufferedConnection link;
 
     MemcachedConnection(int port) throws IOException {
-        link = new BufferedConnection(port, ByteOrder.BIG_ENDIAN);
+        link = new BufferedConnection(port);
     }
 
     @Override
@@ -50,10 +49,8 @@ final class MemcachedConnection extends KvConnection {
         for (int i = 0; i < count; i++) {
             // The reply leaves out a missing key.
             boolean found = takes(VALUE) && takes(requests.keyBytes(keys[i])) && takes(VALUE_END);
-            ByteBuffer in = link.need(found ? LoadRequestEncoder.VALUE_BYTES : 0);
-            requireValue(
-                    keys[i], in.array(), in.arrayOffset() + in.position(), found ? LoadRequestEncoder.VALUE_BYTES : -1);
-            BufferedConnection.skip(in, LoadRequestEncoder.VALUE_BYTES);
+            int length = found ? LoadRequestEncoder.VALUE_BYTES : -1;
+            requireValue(keys[i], link.bytes(), found ? link.take(length) : 0, length);
             expect(LINE_END);
         }
         expect(END);
@@ -64,7 +61,7 @@ final class MemcachedConnection extends KvConnection {
         link.out().put(RespClient.ascii("stats\r\n"));
         link.send();
         long items = -1;
-        for (String line = line(); line.startsWith("STAT "); line = line()) {
+        for (String line = link.line(); line.startsWith("STAT "); line = link.line()) {
             if (line.startsWith(ITEMS)) {
                 items = Long.parseLong(line.substring(ITEMS.length()));
             }
@@ -74,7 +71,7 @@ final class MemcachedConnection extends KvConnection {
 
     private void expect(byte[] text) throws IOException {
         if (!takes(text)) {
-            throw new MeasurementException("memcached answered " + line());
+            throw new MeasurementException("memcached answered " + link.line());
         }
     }
 
@@ -91,16 +88,6 @@ final class MemcachedConnection extends KvConnection {
         }
         BufferedConnection.skip(in, text.length);
         return true;
-    }
-
-    private String line() throws IOException {
-        StringBuilder line = new StringBuilder();
-        for (byte next = link.need(1).get();
-                next != '\n' && line.length() < LINE_BYTES_MAX;
-                next = link.need(1).get()) {
-            line.append((char) next);
-        }
-        return line.toString().strip();
     }
 
     @Override

@@ -18,11 +18,6 @@ public final class RedisListClient implements BrokerClient {
     private final AtomicLong receivers = new AtomicLong();
 
     @Override
-    public void create(int port, String queue) {
-        // the first RPUSH creates the list
-    }
-
-    @Override
     public BrokerPublisher publisher(int port, String queue) throws IOException {
         return new RespPublisher(new RespClient(port), (request, count) -> {
             byte[] payload = BenchmarkPayload.copy();
@@ -36,56 +31,40 @@ public final class RedisListClient implements BrokerClient {
 
     @Override
     public BrokerConsumer taker(int port, String queue, int batch) throws IOException {
-        return new Mover(new RespClient(port), queue, queue + ":taken:" + receivers.incrementAndGet(), batch);
+        String own = queue + ":taken:" + receivers.incrementAndGet();
+        RespRequest moves = new RespRequest();
+        for (int i = 0; i < batch; i++) {
+            moves.command("LMOVE", queue, own, "LEFT", "RIGHT");
+        }
+        RespClient link = new RespClient(port);
+        return BrokerConsumer.over(link, () -> {
+            link.send(moves);
+            return acknowledge(link, own, batch);
+        });
+    }
+
+    /** Reads the replies to a batch of LMOVE, and trims the moved messages. */
+    private static int acknowledge(RespClient link, String own, int batch) throws IOException {
+        int taken = 0;
+        for (int i = 0; i < batch; i++) {
+            int length = link.bulk();
+            if (length >= 0) {
+                BenchmarkPayload.require(link.bytes(), link.bulkStart(), length);
+                taken++;
+            }
+        }
+        if (taken == 0) {
+            LockSupport.parkNanos(EMPTY_PAUSE_NANOS);
+            return 0;
+        }
+        link.request().command("LTRIM", own, Integer.toString(taken), "-1");
+        link.send();
+        link.skip();
+        return taken;
     }
 
     @Override
     public long held(int port, String queue) throws IOException {
         return RespClient.ask(port, "LLEN", queue);
-    }
-
-    /** Confined to one thread. */
-    private static final class Mover implements BrokerConsumer {
-        private final RespClient link;
-        private final int batch;
-        private final String own;
-        private final RespRequest trim = new RespRequest();
-        private final RespRequest moves = new RespRequest();
-
-        Mover(RespClient link, String queue, String own, int batch) {
-            this.link = link;
-            this.own = own;
-            this.batch = batch;
-            for (int i = 0; i < batch; i++) {
-                moves.command("LMOVE", queue, own, "LEFT", "RIGHT");
-            }
-        }
-
-        @Override
-        public int take() throws IOException {
-            link.send(moves);
-            int taken = 0;
-            for (int i = 0; i < batch; i++) {
-                int length = link.bulk();
-                if (length >= 0) {
-                    BenchmarkPayload.require(link.bytes(), link.bulkStart(), length);
-                    taken++;
-                }
-            }
-            if (taken == 0) {
-                LockSupport.parkNanos(EMPTY_PAUSE_NANOS);
-                return 0;
-            }
-            trim.clear();
-            trim.command("LTRIM", own, Integer.toString(taken), "-1");
-            link.send(trim);
-            link.skip();
-            return taken;
-        }
-
-        @Override
-        public void close() throws IOException {
-            link.close();
-        }
     }
 }

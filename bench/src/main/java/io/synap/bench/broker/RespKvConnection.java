@@ -39,9 +39,7 @@ final class RespKvConnection extends KvConnection {
 
     @Override
     public long size() throws IOException {
-        link.request().command("DBSIZE");
-        link.send();
-        return link.integer();
+        return link.number("DBSIZE");
     }
 
     @Override

@@ -9,11 +9,6 @@ public final class RespStreamClient implements BrokerClient {
     private static final String FIELD = "data";
 
     @Override
-    public void create(int port, String room) {
-        // the first XADD creates the stream
-    }
-
-    @Override
     public BrokerPublisher publisher(int port, String room) throws IOException {
         return new RespPublisher(new RespClient(port), (request, count) -> {
             byte[] payload = BenchmarkPayload.copy();

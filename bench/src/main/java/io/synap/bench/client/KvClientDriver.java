@@ -7,12 +7,6 @@ import java.util.concurrent.CompletionStage;
  * thread.
  */
 public interface KvClientDriver extends AutoCloseable {
-    /** Opens one connection to the server's ports. */
-    @FunctionalInterface
-    interface Opener {
-        KvClientDriver open(int httpPort, int respPort);
-    }
-
     CompletionStage<?> set(String key, String value);
 
     /** The value, or null. */

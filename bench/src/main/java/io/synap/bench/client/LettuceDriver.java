@@ -14,22 +14,12 @@ public final class LettuceDriver implements KvClientDriver {
     private final RedisAsyncCommands<String, String> commands;
     private final boolean flushedByCaller;
 
-    private LettuceDriver(int respPort, boolean flushedByCaller) {
+    public LettuceDriver(int respPort, boolean flushedByCaller) {
         this.client = RedisClient.create(RedisURI.create("127.0.0.1", respPort));
         this.connection = client.connect();
         this.commands = connection.async();
         this.flushedByCaller = flushedByCaller;
         connection.setAutoFlushCommands(!flushedByCaller);
-    }
-
-    /** Each call is sent at once. */
-    public static LettuceDriver plain(int httpPort, int respPort) {
-        return new LettuceDriver(respPort, false);
-    }
-
-    /** Calls are sent when the caller flushes. */
-    public static LettuceDriver flushed(int httpPort, int respPort) {
-        return new LettuceDriver(respPort, true);
     }
 
     public static String version() {

@@ -1,7 +1,8 @@
 package io.synap.bench.client;
 
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
 import io.synap.bench.system.ServerCpuClock;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,14 +31,6 @@ public final class PipelinedCallLoad {
      */
     public record Plan(boolean writes, int keys, int window) {}
 
-    /**
-     * The results.
-     *
-     * @param serverMicros CPU time of the server per call
-     * @param clientMicros CPU time of this process per call
-     */
-    public record Outcome(double perSecond, double serverMicros, double clientMicros) {}
-
     private final Plan plan;
     private final KvClientDriver driver;
     private final Semaphore room;
@@ -50,8 +43,8 @@ public final class PipelinedCallLoad {
     }
 
     /** Makes this many calls, and waits for all answers. */
-    public Outcome run(long calls, ServerCpuClock cpu) throws IOException, InterruptedException {
-        CpuTimeSample before = CpuTimeSample.now(cpu);
+    public OperationCost run(long calls, ServerCpuClock cpu) throws IOException, InterruptedException {
+        CpuStopwatch watch = new CpuStopwatch(cpu);
         for (long i = 0; i < calls; i++) {
             if (i % FLUSH_CALLS == 0) {
                 driver.flush();
@@ -65,11 +58,11 @@ public final class PipelinedCallLoad {
         driver.flush();
         acquire(plan.window());
         room.release(plan.window());
-        CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
+        OperationCost cost = watch.per(calls);
         wrong.get().ifPresent(what -> {
             throw new MeasurementException(what);
         });
-        return new Outcome(usage.perSecond(calls), usage.serverMicrosEach(calls), usage.generatorMicrosEach(calls));
+        return cost;
     }
 
     /** The median time in microseconds of a blocking call. */

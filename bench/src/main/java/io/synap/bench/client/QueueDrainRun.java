@@ -1,7 +1,8 @@
 package io.synap.bench.client;
 
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
 import io.synap.bench.system.ServerCpuClock;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
@@ -35,9 +36,9 @@ public final class QueueDrainRun {
     }
 
     /** Runs the worker until its last ack is answered; may be called once. */
-    public PipelinedCallLoad.Outcome run(ServerCpuClock cpu) throws IOException, InterruptedException {
+    public OperationCost run(ServerCpuClock cpu) throws IOException, InterruptedException {
         try (SynapClient client = SynapClient.connect("127.0.0.1:" + plan.httpPort())) {
-            CpuTimeSample before = CpuTimeSample.now(cpu);
+            CpuStopwatch watch = new CpuStopwatch(cpu);
             try (Worker worker = client.queues(Codec.bytes())
                     .worker(plan.queue())
                     .concurrency(plan.concurrency())
@@ -48,9 +49,7 @@ public final class QueueDrainRun {
                             .formatted(left.getCount(), messages, worker.figures()));
                 }
             }
-            CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
-            return new PipelinedCallLoad.Outcome(
-                    usage.perSecond(messages), usage.serverMicrosEach(messages), usage.generatorMicrosEach(messages));
+            return watch.per(messages);
         }
     }
 

@@ -9,7 +9,7 @@ public final class SynapDriver implements KvClientDriver {
     private final SynapClient client;
     private final Kv<String> kv;
 
-    public SynapDriver(int httpPort, int respPort) {
+    public SynapDriver(int httpPort) {
         client = SynapClient.connect("127.0.0.1:" + httpPort);
         kv = client.kv();
     }

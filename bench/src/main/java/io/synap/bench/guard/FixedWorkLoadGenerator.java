@@ -1,6 +1,7 @@
 package io.synap.bench.guard;
 
 import io.synap.bench.server.BenchServer;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 
@@ -8,18 +9,12 @@ import java.util.List;
  * The connections to one server, which send a fixed amount of work at a time. Two builds thus do the same work, and
  * their compilers see the same calls. Confined to one thread.
  */
-record FixedWorkLoadGenerator(Slice slice, List<Connection> connections) implements AutoCloseable {
+record FixedWorkLoadGenerator(Slice slice, List<Closeable> connections) implements Closeable {
     /** Work of some milliseconds. */
     @FunctionalInterface
     interface Slice {
         /** Returns the number of operations, when the server has done all of them. */
         long run() throws IOException, InterruptedException;
-    }
-
-    /** What has to be closed. */
-    @FunctionalInterface
-    interface Connection {
-        void close() throws IOException;
     }
 
     /** Connects to a server, and creates there what the load needs. */
@@ -28,13 +23,13 @@ record FixedWorkLoadGenerator(Slice slice, List<Connection> connections) impleme
         FixedWorkLoadGenerator open(BenchServer server) throws IOException, InterruptedException;
     }
 
-    static FixedWorkLoadGenerator of(Slice slice, Connection... connections) {
+    static FixedWorkLoadGenerator of(Slice slice, Closeable... connections) {
         return new FixedWorkLoadGenerator(slice, List.of(connections));
     }
 
     @Override
     public void close() throws IOException {
-        for (Connection connection : connections) {
+        for (Closeable connection : connections) {
             connection.close();
         }
     }

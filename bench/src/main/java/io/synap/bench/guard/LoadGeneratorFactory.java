@@ -2,13 +2,17 @@ package io.synap.bench.guard;
 
 import io.synap.bench.broker.BrokerClient;
 import io.synap.bench.broker.BrokerConsumer;
+import io.synap.bench.broker.BrokerDestination;
 import io.synap.bench.broker.BrokerPublisher;
 import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.broker.RespStreamClient;
 import io.synap.bench.client.KvClientDriver;
 import io.synap.bench.client.PipelinedCallLoad;
 import io.synap.bench.client.SynapDriver;
-import io.synap.bench.load.KvBatchLoad;
+import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.LoadProtocol;
+import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.PipelinedConnection;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.pubsub.LockstepPublisher;
 import io.synap.bench.pubsub.PubSubDialect;
@@ -18,6 +22,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 
 /**
  * The load of each family. Most wait for the answer to a batch before they send the next one. Otherwise a slower server
@@ -26,6 +31,7 @@ import java.util.List;
 final class LoadGeneratorFactory {
     private static final String NAME = "guard";
     private static final int BATCH = 64;
+    private static final int KEYS = 10_000;
     private static final int KEY_BATCHES = 80;
     private static final int MESSAGE_BATCHES = 30;
     private static final int SUBSCRIBERS = 4;
@@ -39,10 +45,23 @@ final class LoadGeneratorFactory {
 
     private LoadGeneratorFactory() {}
 
+    /** One connection sends the same sequence of SET and GET to every server. */
     static FixedWorkLoadGenerator.Opener keys(int setPercent) {
         return server -> {
-            KvBatchLoad keys = new KvBatchLoad(server.port());
-            return FixedWorkLoadGenerator.of(() -> keys.send(KEY_BATCHES, setPercent), keys::close);
+            ClosedLoopGenerator.load(server.port(), 0, KEYS, 1);
+            PipelinedConnection link = new PipelinedConnection(server.port(), LoadProtocol.KEYS);
+            SplittableRandom random = new SplittableRandom(0);
+            FixedWorkLoadGenerator.Slice slice = () -> {
+                for (int batch = 0; batch < KEY_BATCHES; batch++) {
+                    for (int i = 0; i < BATCH; i++) {
+                        boolean write = random.nextInt(100) < setPercent;
+                        link.request(random.nextInt(KEYS), write);
+                    }
+                    link.flush();
+                }
+                return KEY_BATCHES * BATCH;
+            };
+            return FixedWorkLoadGenerator.of(slice, link);
         };
     }
 
@@ -61,7 +80,7 @@ final class LoadGeneratorFactory {
             var _ = control.number("XTRIM", room, "MAXLEN", "0");
             return count;
         };
-        return FixedWorkLoadGenerator.of(slice, events::close, control::close);
+        return FixedWorkLoadGenerator.of(slice, events, control);
     }
 
     private static FixedWorkLoadGenerator messages(BrokerClient client, int port, String name)
@@ -81,7 +100,7 @@ final class LoadGeneratorFactory {
             }
             return MESSAGE_BATCHES * BATCH;
         };
-        return FixedWorkLoadGenerator.of(slice, publisher::close, taker::close);
+        return FixedWorkLoadGenerator.of(slice, publisher, taker);
     }
 
     /** An operation is a delivery. */
@@ -94,34 +113,30 @@ final class LoadGeneratorFactory {
 
     static FixedWorkLoadGenerator http(BenchServer server) throws IOException {
         String path = "/api/v1/kv/" + NAME;
-        byte[] put = HttpLoadConnection.request(
+        byte[] put = LoadRequestEncoder.httpRequest(
                 "PUT", path, "application/json", "{\"value\":\"" + "v".repeat(BATCH) + "\"}");
-        byte[] get = HttpLoadConnection.get(path);
-        List<HttpLoadConnection> links = new ArrayList<>();
+        byte[] get = RespClient.ascii("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        List<PipelinedConnection> links = new ArrayList<>();
         for (int i = 0; i < HTTP_CONNECTIONS; i++) {
-            links.add(new HttpLoadConnection(server.httpPort()));
+            links.add(new PipelinedConnection(server.httpPort(), LoadProtocol.HTTP));
         }
         FixedWorkLoadGenerator.Slice slice = () -> {
             for (int round = 0; round < HTTP_ROUNDS; round++) {
-                for (HttpLoadConnection link : links) {
+                for (PipelinedConnection link : links) {
                     link.send(round % HTTP_ROUNDS_PER_PUT == 0 ? put : get);
                 }
-                for (HttpLoadConnection link : links) {
-                    link.awaitSuccess();
+                for (PipelinedConnection link : links) {
+                    link.flush();
                 }
             }
             return HTTP_ROUNDS * HTTP_CONNECTIONS;
         };
-        return new FixedWorkLoadGenerator(
-                slice,
-                links.stream()
-                        .<FixedWorkLoadGenerator.Connection>map(link -> link::close)
-                        .toList());
+        return new FixedWorkLoadGenerator(slice, List.copyOf(links));
     }
 
     /** SET and GET with the Java client. */
     static FixedWorkLoadGenerator webSocket(BenchServer server) {
-        KvClientDriver driver = new SynapDriver(server.httpPort(), server.port());
+        KvClientDriver driver = new SynapDriver(server.httpPort());
         int calls = CALL_BATCHES * BATCH / 2;
         PipelinedCallLoad sets = new PipelinedCallLoad(new PipelinedCallLoad.Plan(true, calls, BATCH), driver);
         PipelinedCallLoad gets = new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, calls, BATCH), driver);
@@ -136,9 +151,7 @@ final class LoadGeneratorFactory {
     /** Several clients set keys, and each waits for every answer. */
     static FixedWorkLoadGenerator.Opener writes(BrokerClient client) {
         return server -> {
-            int port = server.port();
-            ConnectionPool connectionPool = ConnectionPool.of(
-                    WRITERS, 0, 1, () -> client.publisher(port, NAME), () -> client.taker(port, NAME, 1));
+            ConnectionPool connectionPool = new BrokerDestination(client, server.port(), NAME).connect(WRITERS, 0, 1);
             FixedWorkLoadGenerator.Slice slice = () -> {
                 var _ = connectionPool.publish(WRITES);
                 return WRITES;

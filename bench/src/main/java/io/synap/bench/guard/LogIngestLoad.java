@@ -1,5 +1,8 @@
 package io.synap.bench.guard;
 
+import io.synap.bench.load.LoadProtocol;
+import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.PipelinedConnection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -25,13 +28,13 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
 
     private final BenchServer server;
     private final String counter;
-    private final HttpLoadConnection link;
+    private final PipelinedConnection link;
     private final byte[] request =
-            HttpLoadConnection.request("POST", "/api/v1/projects/guard/logs", "text/plain", lines());
+            LoadRequestEncoder.httpRequest("POST", "/api/v1/projects/guard/logs", "text/plain", lines());
     private final SplittableRandom pauses = new SplittableRandom(0);
     private long sent;
 
-    private LogIngestLoad(BenchServer server, String counter, HttpLoadConnection link) {
+    private LogIngestLoad(BenchServer server, String counter, PipelinedConnection link) {
         this.server = server;
         this.counter = counter;
         this.link = link;
@@ -40,10 +43,11 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
     /** A load whose lines are done when this metric has counted them. */
     static FixedWorkLoadGenerator.Opener until(String counter) {
         return server -> {
-            HttpLoadConnection link = new HttpLoadConnection(server.httpPort());
-            link.send(HttpLoadConnection.request("POST", "/api/v1/projects", "application/json", "{\"id\":\"guard\"}"));
-            link.awaitSuccess();
-            return FixedWorkLoadGenerator.of(new LogIngestLoad(server, counter, link), link::close);
+            PipelinedConnection link = new PipelinedConnection(server.httpPort(), LoadProtocol.HTTP);
+            link.send(LoadRequestEncoder.httpRequest(
+                    "POST", "/api/v1/projects", "application/json", "{\"id\":\"guard\"}"));
+            link.flush();
+            return FixedWorkLoadGenerator.of(new LogIngestLoad(server, counter, link), link);
         };
     }
 
@@ -65,7 +69,7 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
     @Override
     public long run() throws IOException {
         link.send(request);
-        link.awaitSuccess();
+        link.flush();
         sent += LINES;
         long start = System.nanoTime();
         do {

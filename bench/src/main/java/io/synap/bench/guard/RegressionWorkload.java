@@ -1,6 +1,7 @@
 package io.synap.bench.guard;
 
 import io.synap.bench.broker.KeyWriteClient;
+import io.synap.bench.broker.KvConnection;
 import io.synap.bench.broker.RedisListClient;
 import io.synap.bench.broker.SynapQueueClient;
 import io.synap.bench.pubsub.NatsDialect;
@@ -66,11 +67,13 @@ record RegressionWorkload(
             new RegressionWorkload(
                     "cluster",
                     TrialServerSetup.CLUSTER,
-                    LoadGeneratorFactory.writes(KeyWriteClient.resp()),
+                    LoadGeneratorFactory.writes(new KeyWriteClient(KvConnection.Protocol.RESP)),
                     3,
                     List.of(
-                            redis(LoadGeneratorFactory.writes(KeyWriteClient.resp())),
-                            new BaselinePeer("etcd", LoadGeneratorFactory.writes(KeyWriteClient.etcd())))));
+                            redis(LoadGeneratorFactory.writes(new KeyWriteClient(KvConnection.Protocol.RESP))),
+                            new BaselinePeer(
+                                    "etcd",
+                                    LoadGeneratorFactory.writes(new KeyWriteClient(KvConnection.Protocol.ETCD))))));
 
     /** A busy machine slows different loads by different factors, so their ratio counts less than that of equal loads. */
     RegressionVerdict.Rules rules(RegressionVerdict.Rules ofSuite) {

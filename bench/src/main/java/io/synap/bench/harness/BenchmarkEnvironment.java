@@ -1,30 +1,50 @@
 package io.synap.bench.harness;
 
+import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.report.BenchmarkMetric;
 import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.LineChartData;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.ExecutableFinder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * What the rows need: the sources of Synap and of the peers that speak the Redis protocol, and the settings. Confined to the measuring thread.
+ * The settings, the servers and the results of one row. It stops the servers and deletes their data when the row ends.
+ * Metrics are shown in the order of their first use. Confined to the measuring thread.
  */
 public final class BenchmarkEnvironment {
     public static final Duration READY_TIMEOUT = Duration.ofMinutes(5);
 
     private static final Duration QUICK_WARM_UP = Duration.ofSeconds(4);
+
+    private record Started(BenchServerProvider source, BenchServer server, Path folder) {}
+
+    private static final class RowSkippedException extends RuntimeException {
+        RowSkippedException(String reason) {
+            super(reason);
+        }
+    }
 
     private final ChildProcessRegistry children;
     private final BenchServerProvider ours;
@@ -32,6 +52,11 @@ public final class BenchmarkEnvironment {
     private final WorkloadSettings settings;
     private final PrintWriter progress;
     private final ResourceFootprintRecorder footprints;
+    private final List<Started> started = new ArrayList<>();
+    private final List<Path> folders = new ArrayList<>();
+    private final Map<String, SampleCollector> metrics = new LinkedHashMap<>();
+    private final Set<String> notes = new LinkedHashSet<>();
+    private final List<LineChartData> curves = new ArrayList<>();
     private Optional<String> turn = Optional.empty();
 
     public BenchmarkEnvironment(
@@ -48,13 +73,40 @@ public final class BenchmarkEnvironment {
         this.footprints = new ResourceFootprintRecorder(children);
     }
 
-    /** Measures a row, and adds the footprints of its servers. A stage serves one row. */
-    public BenchmarkRowResult.Measured measure(BenchmarkRow row) throws IOException, InterruptedException {
-        BenchmarkRowResult.Measured result = row.measure(this);
-        List<String> notes = Stream.concat(result.notes().stream(), footprints.notes().stream())
+    /** Measures the row, and adds the footprints of its servers. */
+    public BenchmarkRowResult measure(String name, BenchmarkRow row) throws IOException, InterruptedException {
+        try {
+            row.measure(this);
+        } catch (RowSkippedException skipped) {
+            return new BenchmarkRowResult.Skipped(name, String.valueOf(skipped.getMessage()));
+        } finally {
+            stopAll();
+            folders.forEach(children::delete);
+        }
+        notes.addAll(footprints.notes());
+        List<BenchmarkMetric> figures = metrics.values().stream()
+                .flatMap(each -> each.metrics().stream())
                 .toList();
-        return new BenchmarkRowResult.Measured(
-                result.row(), result.figures(), notes, result.curves(), footprints.all());
+        return new BenchmarkRowResult.Measured(name, figures, List.copyOf(notes), curves, footprints.all());
+    }
+
+    /** Skips the row, with this reason, unless the condition holds. */
+    public void assume(boolean condition, String reason) {
+        if (!condition) {
+            throw new RowSkippedException(reason);
+        }
+    }
+
+    public void assumeInstalled(String program) {
+        assume(ExecutableFinder.installed(program), program + " is not installed");
+    }
+
+    public void assumeStartable() {
+        assume(ours.startable(), "the server is already running");
+    }
+
+    public int rounds() {
+        return settings.rounds();
     }
 
     public ChildProcessRegistry children() {
@@ -117,6 +169,16 @@ public final class BenchmarkEnvironment {
         return turn;
     }
 
+    /** The targets in the order of this round. */
+    public <C> Iterable<BenchmarkTarget<C>> targetTurns(int round, List<BenchmarkTarget<C>> targets) {
+        return turns(round, targets, target -> target.source().name());
+    }
+
+    /** The {@link #sources} in the order of this round. */
+    public Iterable<BenchServerProvider> sourceTurns(int round) {
+        return turns(round, sources(), BenchServerProvider::name);
+    }
+
     /** Starts a server and returns at once. Rows start all servers through their stage, which measures their footprints. */
     public BenchServer launch(BenchServerProvider source, LaunchOptions options)
             throws IOException, InterruptedException {
@@ -125,36 +187,109 @@ public final class BenchmarkEnvironment {
     }
 
     /** Starts all servers with the same persistence, each in an empty folder, and waits for them. */
-    public ServersUnderTest start(PersistenceMode persistence) throws IOException, InterruptedException {
-        return start(sources(), persistence, UnaryOperator.identity());
+    public List<BenchServer> start(PersistenceMode persistence) throws IOException, InterruptedException {
+        return start(sources(), persistence);
     }
 
-    public ServersUnderTest start(
+    public List<BenchServer> start(List<BenchServerProvider> sources, PersistenceMode persistence)
+            throws IOException, InterruptedException {
+        return start(sources, persistence, UnaryOperator.identity());
+    }
+
+    public List<BenchServer> start(
             List<BenchServerProvider> sources, PersistenceMode persistence, UnaryOperator<LaunchOptions> adjust)
             throws IOException, InterruptedException {
-        ServersUnderTest serversUnderTest = new ServersUnderTest(children);
-        try {
-            for (BenchServerProvider source : turns(0, sources, BenchServerProvider::name)) {
-                Path folder = newFolder(source);
-                serversUnderTest.add(launch(source, adjust.apply(LaunchOptions.of(persistence, folder))), folder);
-            }
-            for (BenchServer server : turns(0, serversUnderTest.all())) {
-                server.awaitReady(READY_TIMEOUT);
-            }
-            return serversUnderTest;
-        } catch (IOException | InterruptedException | RuntimeException e) {
-            serversUnderTest.close();
-            throw e;
+        List<BenchServer> servers = new ArrayList<>();
+        for (BenchServerProvider source : turns(0, sources, BenchServerProvider::name)) {
+            Path folder = newFolder(source);
+            servers.add(launch(source, adjust.apply(LaunchOptions.of(persistence, folder))));
+            started.add(new Started(source, servers.getLast(), folder));
         }
+        for (BenchServer server : turns(0, servers)) {
+            server.awaitReady(READY_TIMEOUT);
+        }
+        return servers;
     }
 
+    /** Starts Synap alone, with these settings as {@code path=value}. */
+    public BenchServer startOurs(PersistenceMode persistence, String... paths)
+            throws IOException, InterruptedException {
+        return start(List.of(ours), persistence, options -> options.withSettings(paths))
+                .getFirst();
+    }
+
+    /** Starts the servers that {@link #server} returns. */
+    public <C> void startTargets(List<BenchmarkTarget<C>> targets, PersistenceMode persistence)
+            throws IOException, InterruptedException {
+        start(targets.stream().map(BenchmarkTarget::source).distinct().toList(), persistence);
+    }
+
+    public BenchServer server(BenchmarkTarget<?> target) {
+        return find(each -> each.source().equals(target.source())).server();
+    }
+
+    public Path dataFolder(BenchServer server) {
+        return find(each -> each.server().equals(server)).folder();
+    }
+
+    private Started find(Predicate<Started> wanted) {
+        return started.stream().filter(wanted).findFirst().orElseThrow();
+    }
+
+    void stop(BenchServer server) {
+        server.close();
+        children.delete(dataFolder(server));
+    }
+
+    /** Stops the servers that were started so far, and deletes their data. */
+    public void stopAll() {
+        started.forEach(each -> stop(each.server()));
+        started.clear();
+    }
+
+    /** A folder that is deleted when the row ends. */
     public Path newFolder(BenchServerProvider source) throws IOException {
-        return children.temporaryFolder("synap-bench-" + source.name() + "-");
+        folders.add(children.temporaryFolder("synap-bench-" + source.name() + "-"));
+        return folders.getLast();
+    }
+
+    public RedisBenchmark redisBenchmark() {
+        return new RedisBenchmark(children, settings.clients());
+    }
+
+    /** A metric of Synap only. */
+    public SampleCollector own(String id, String title, String unit) {
+        return metric(id, title, unit, SampleCollector.Comparison.NONE);
+    }
+
+    /** A metric with samples of the {@link #sources}. */
+    public SampleCollector versusRedis(String id, String title, String unit) {
+        return metric(id, title, unit, SampleCollector.Comparison.REDIS);
+    }
+
+    /** A metric with samples under the names that the tables show. */
+    public SampleCollector versusPeers(String id, String title, String unit) {
+        return metric(id, title, unit, SampleCollector.Comparison.PEERS);
+    }
+
+    private SampleCollector metric(String id, String title, String unit, SampleCollector.Comparison comparison) {
+        return metrics.computeIfAbsent(id, _ -> new SampleCollector(id, title, unit, comparison));
+    }
+
+    public void curve(LineChartData curve) {
+        curves.add(curve);
+    }
+
+    /** Adds a note for the reader of the results, unless it is there already. */
+    @SuppressWarnings("AnnotateFormatMethod") // every caller passes a literal
+    public void note(String format, Object... arguments) {
+        notes.add(String.format(Locale.ROOT, format, arguments));
     }
 
     /** Prints a line about the progress. */
-    public void say(String line) {
-        progress.println("  " + line);
+    @SuppressWarnings("AnnotateFormatMethod") // every caller passes a literal
+    public void say(String format, Object... arguments) {
+        progress.println("  " + String.format(Locale.ROOT, format, arguments));
         progress.flush();
     }
 }

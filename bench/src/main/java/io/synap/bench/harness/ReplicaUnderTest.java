@@ -12,20 +12,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
-/** A server that becomes the replica of another one, by the commands that Synap and Redis share. Thread-safe. */
+/** A server that becomes the replica of another one, by the commands that Synap and Redis share. Thread-safe, except {@link #close}. */
 public final class ReplicaUnderTest implements AutoCloseable {
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final ServersUnderTest started;
+    private final BenchmarkEnvironment stage;
+    private final BenchServer server;
 
     /** Starts an empty server, which follows nobody yet. */
     public ReplicaUnderTest(BenchmarkEnvironment stage, BenchServerProvider source)
             throws IOException, InterruptedException {
-        started = start(stage, List.of(source));
+        this.stage = stage;
+        server = start(stage, List.of(source)).getFirst();
     }
 
     /** Starts servers that can have replicas. */
-    public static ServersUnderTest start(BenchmarkEnvironment stage, List<BenchServerProvider> sources)
+    public static List<BenchServer> start(BenchmarkEnvironment stage, List<BenchServerProvider> sources)
             throws IOException, InterruptedException {
         // Redis would wait five seconds for further replicas, and rewrite its log during the measurement.
         return stage.start(
@@ -36,14 +38,12 @@ public final class ReplicaUnderTest implements AutoCloseable {
     }
 
     public BenchServer server() {
-        return started.ours();
+        return server;
     }
 
     /** Begins to follow the server at a port of this machine. */
     public void follow(int port) throws IOException {
-        try (RespClient client = server().connect()) {
-            client.text("REPLICAOF", "127.0.0.1", Integer.toString(port));
-        }
+        RespClient.run(server().port(), "REPLICAOF", "127.0.0.1", Integer.toString(port));
     }
 
     /** Waits until the replica has a copy, and answers reads. */
@@ -54,10 +54,7 @@ public final class ReplicaUnderTest implements AutoCloseable {
 
     /** Waits until the replica has the primary's keys; nobody may write. */
     public void awaitSameAs(BenchServer primary) throws IOException {
-        long offset;
-        try (RespClient client = primary.connect()) {
-            offset = Long.parseLong(client.info("replication").getOrDefault("master_repl_offset", ""));
-        }
+        long offset = Long.parseLong(primary.info("replication").getOrDefault("master_repl_offset", ""));
         await("has not caught up", lines -> Long.parseLong(lines.getOrDefault("slave_repl_offset", "-1")) >= offset);
         if (server().keys() != primary.keys()) {
             throw new MeasurementException("the replica of %s has %d keys instead of %d"
@@ -84,8 +81,8 @@ public final class ReplicaUnderTest implements AutoCloseable {
 
     /** None while the server loads its data. */
     private Map<String, String> lines() {
-        try (RespClient client = server().connect()) {
-            return client.info("replication");
+        try {
+            return server.info("replication");
         } catch (IOException loading) {
             return Map.of();
         }
@@ -101,6 +98,6 @@ public final class ReplicaUnderTest implements AutoCloseable {
 
     @Override
     public void close() {
-        started.close();
+        stage.stop(server);
     }
 }

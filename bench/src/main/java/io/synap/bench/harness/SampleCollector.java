@@ -9,141 +9,94 @@ import io.synap.bench.server.RedisLauncher;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.MeasurementException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects the samples of a row's metrics for each server, round by round. Confined to the measuring thread. */
+/** Collects the samples of one metric for each server, round by round. Confined to the measuring thread. */
 public final class SampleCollector {
-    private final Map<String, Map<String, List<Double>>> byContestant = new LinkedHashMap<>();
-
-    public void add(String contestant, String id, double value) {
-        byContestant
-                .computeIfAbsent(contestant, _ -> new HashMap<>())
-                .computeIfAbsent(id, _ -> new ArrayList<>())
-                .add(value);
+    /** The servers that Synap is shown beside. */
+    enum Comparison {
+        NONE,
+        /** Redis under the metric's own id, and each server that stands in for it under an id with its name. */
+        REDIS,
+        /** Each other server under an id with its name: {@code queue.everysec.rabbitmq-quorum.throughput}. */
+        PEERS
     }
 
-    /** A metric compared with Redis and checked by the regression guard. */
-    public BenchmarkMetric figure(String id, String title, String unit, MetricDirection better) {
-        return new BenchmarkMetric(
-                id,
-                title,
-                unit,
-                better,
-                PerformanceTargets.of(id),
-                true,
-                ours(id),
-                "Redis",
-                series(RedisLauncher.NAME, id));
+    private final String id;
+    private final String title;
+    private final String unit;
+    private final Comparison comparison;
+    private final Map<String, List<Double>> byServer = new LinkedHashMap<>();
+    private MetricDirection better;
+    private boolean guarded = true;
+
+    /** By default more is better for a unit that ends in {@code /s}, and less for any other. */
+    SampleCollector(String id, String title, String unit, Comparison comparison) {
+        this.id = id;
+        this.title = title;
+        this.unit = unit;
+        this.comparison = comparison;
+        better = unit.endsWith("/s") ? MetricDirection.HIGHER : MetricDirection.LOWER;
     }
 
-    /** A metric compared with Redis that varies too much for the guard. */
-    public BenchmarkMetric unguarded(String id, String title, String unit, MetricDirection better) {
-        return new BenchmarkMetric(
-                id,
-                title,
-                unit,
-                better,
-                PerformanceTargets.of(id),
-                false,
-                ours(id),
-                "Redis",
-                series(RedisLauncher.NAME, id));
+    public SampleCollector higherIsBetter() {
+        better = MetricDirection.HIGHER;
+        return this;
+    }
+    /** Marks a metric that varies too much for the regression guard. */
+    public SampleCollector unguarded() {
+        guarded = false;
+        return this;
+    }
+    /** Adds a sample of Synap. */
+    public void add(double value) {
+        add(SynapLauncher.NAME, value);
     }
 
-    /**
-     * Repeats each metric that is compared with Redis for the other servers that have samples of it. Their ids contain
-     * the server's name before the last part: {@code p64.set.p64.valkey.throughput}.
-     */
-    public List<BenchmarkMetric> forEachPeer(List<BenchmarkMetric> figures) {
-        List<BenchmarkMetric> all = new ArrayList<>();
-        for (BenchmarkMetric figure : figures) {
-            List<BenchmarkMetric> others = byContestant.keySet().stream()
-                    .filter(peer -> figure.peer().equals("Redis")
-                            && !peer.equals(SynapLauncher.NAME)
-                            && !peer.equals(RedisLauncher.NAME))
-                    .filter(peer -> !series(peer, figure.id()).samples().isEmpty())
-                    .map(peer -> beside(figure, peer))
-                    .toList();
-            if (others.isEmpty() || !figure.theirs().samples().isEmpty()) {
-                all.add(figure);
-            }
-            all.addAll(others);
-        }
-        return all;
+    public void add(String server, double value) {
+        byServer.computeIfAbsent(server, _ -> new ArrayList<>()).add(value);
     }
-
-    private BenchmarkMetric beside(BenchmarkMetric figure, String peer) {
-        String id = insert(peer, figure.id());
-        PerformanceTarget target = isValkey(peer) ? figure.target() : PerformanceTargets.of(id);
-        return new BenchmarkMetric(
-                id,
-                figure.title(),
-                figure.unit(),
-                figure.better(),
-                target,
-                figure.guarded(),
-                figure.ours(),
-                BenchServerProvider.title(peer),
-                series(peer, figure.id()));
-    }
-
-    /** The targets beside Redis also apply beside Valkey. */
-    private static boolean isValkey(String peer) {
-        return BenchmarkTarget.id(peer).startsWith("valkey");
-    }
-
-    /** A metric of Synap only. */
-    public BenchmarkMetric own(String id, String title, String unit, MetricDirection better) {
-        return new BenchmarkMetric(
-                id, title, unit, better, PerformanceTargets.of(id), true, ours(id), "", SampleSeries.NONE);
-    }
-
-    /** A metric of Synap only that varies too much for the guard. */
-    public BenchmarkMetric ownUnguarded(String id, String title, String unit, MetricDirection better) {
-        return new BenchmarkMetric(
-                id, title, unit, better, PerformanceTargets.of(id), false, ours(id), "", SampleSeries.NONE);
-    }
-
-    /**
-     * One metric for each of the other servers, checked by the guard. The server's name is inserted before the last
-     * part of the id: {@code queue.everysec.rabbitmq-quorum.throughput}. The samples have the id without it. If there
-     * are no other servers, the result is one metric of Synap.
-     */
-    public List<BenchmarkMetric> beside(
-            List<String> peers, String id, String title, String unit, MetricDirection better) {
-        List<BenchmarkMetric> figures = new ArrayList<>();
-        for (String peer : peers) {
-            if (!series(peer, id).samples().isEmpty()) {
-                String full = insert(peer, id);
-                PerformanceTarget target =
-                        PerformanceTargets.of(isValkey(peer) ? full.replace(".valkey", ".redis") : full);
-                figures.add(
-                        new BenchmarkMetric(full, title, unit, better, target, true, ours(id), peer, series(peer, id)));
-            }
-        }
-        return figures.isEmpty() ? List.of(own(id, title, unit, better)) : figures;
-    }
-
     /** The median of samples that must exist. */
-    public double median(String contestant, String id) {
-        return series(contestant, id)
+    public double median(String server) {
+        return series(server)
                 .median()
-                .orElseThrow(() -> new MeasurementException("no sample of " + id + " for " + contestant));
+                .orElseThrow(() -> new MeasurementException("no sample of " + id + " for " + server));
+    }
+    /** One metric for each compared server that has samples; if there is none, one of Synap alone. */
+    List<BenchmarkMetric> metrics() {
+        boolean redis = comparison == Comparison.REDIS;
+        List<BenchmarkMetric> metrics = new ArrayList<>();
+        for (String peer : byServer.keySet()) {
+            if (comparison != Comparison.NONE
+                    && !peer.equals(SynapLauncher.NAME)
+                    && !(redis && peer.equals(RedisLauncher.NAME))) {
+                metrics.add(beside(peer, redis));
+            }
+        }
+        if (redis && (metrics.isEmpty() || byServer.containsKey(RedisLauncher.NAME))) {
+            metrics.addFirst(metric(id, id, "Redis", series(RedisLauncher.NAME)));
+        }
+        return metrics.isEmpty() ? List.of(metric(id, id, "", SampleSeries.NONE)) : metrics;
     }
 
-    private static String insert(String peer, String id) {
+    private BenchmarkMetric beside(String peer, boolean redis) {
         int last = id.lastIndexOf('.');
-        return id.substring(0, last) + '.' + BenchmarkTarget.id(peer) + id.substring(last);
+        String full = id.substring(0, last) + '.' + BenchmarkTarget.id(peer) + id.substring(last);
+        // The targets beside Redis also apply beside Valkey.
+        String ofRedis = redis ? id : full.replace(".valkey", ".redis");
+        String targetId = BenchmarkTarget.id(peer).startsWith("valkey") ? ofRedis : full;
+        return metric(full, targetId, redis ? BenchServerProvider.title(peer) : peer, series(peer));
     }
 
-    private SampleSeries ours(String id) {
-        return series(SynapLauncher.NAME, id);
+    private BenchmarkMetric metric(String fullId, String targetId, String peer, SampleSeries theirs) {
+        PerformanceTarget target = PerformanceTargets.of(targetId);
+        SampleSeries ours = series(SynapLauncher.NAME);
+        return new BenchmarkMetric(fullId, title, unit, better, target, guarded, ours, peer, theirs);
     }
 
-    private SampleSeries series(String contestant, String id) {
-        return new SampleSeries(byContestant.getOrDefault(contestant, Map.of()).getOrDefault(id, List.of()));
+    private SampleSeries series(String server) {
+        return new SampleSeries(byServer.getOrDefault(server, List.of()));
     }
 }

@@ -38,6 +38,12 @@ public final class BenchHttpClient {
         }
     }
 
+    public String text(String path) throws IOException {
+        try (InputStream body = open(path)) {
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
     /** The body as it arrives. The caller closes it. */
     public InputStream open(String path) throws IOException {
         return body(connect(path));

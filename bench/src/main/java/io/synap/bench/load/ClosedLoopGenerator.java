@@ -1,16 +1,11 @@
 package io.synap.bench.load;
 
-import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 
 /**
  * Sends requests as fast as the server answers: loads keys, and generates a mixed load for some time. Thread-safe, no
@@ -31,7 +26,7 @@ public final class ClosedLoopGenerator {
             long last = from + (to - from) * (i + 1) / connections;
             slices.add(() -> loadSlice(port, first, last));
         }
-        runAll(slices);
+        LoadThreads.runAll(slices);
     }
 
     /** 80 % GET and 20 % SET of loaded keys. Returns the number of operations. */
@@ -49,14 +44,14 @@ public final class ClosedLoopGenerator {
             long seed = i;
             clients.add(() -> mixedClient(port, keys, setPercent, deadline, seed));
         }
-        return runAll(clients);
+        return LoadThreads.runAll(clients);
     }
 
     private static long loadSlice(int port, long first, long last) throws IOException {
-        try (PipelinedConnection connection = new PipelinedConnection(port, LOAD_BATCH)) {
+        try (PipelinedConnection connection = new PipelinedConnection(port, LoadProtocol.KEYS)) {
             for (long key = first; key < last; ) {
                 for (int i = 0; i < LOAD_BATCH && key < last; i++) {
-                    connection.set(key++);
+                    connection.request(key++, true);
                 }
                 connection.flush();
             }
@@ -67,35 +62,13 @@ public final class ClosedLoopGenerator {
     private static long mixedClient(int port, long keys, int setPercent, long deadline, long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         long done = 0;
-        try (PipelinedConnection connection = new PipelinedConnection(port, MIXED_BATCH)) {
+        try (PipelinedConnection connection = new PipelinedConnection(port, LoadProtocol.KEYS)) {
             while (System.nanoTime() < deadline) {
                 for (int i = 0; i < MIXED_BATCH; i++) {
-                    long key = random.nextLong(keys);
-                    if (random.nextInt(100) < setPercent) {
-                        connection.set(key);
-                    } else {
-                        connection.get(key);
-                    }
+                    connection.request(random.nextLong(keys), random.nextInt(100) < setPercent);
                 }
                 connection.flush();
                 done += MIXED_BATCH;
-            }
-        }
-        return done;
-    }
-
-    /** Runs each client on a thread of its own, and returns the sum of their results. */
-    public static long runAll(List<Callable<Long>> clients) throws IOException, InterruptedException {
-        long done = 0;
-        try (ExecutorService threads = Executors.newFixedThreadPool(clients.size())) {
-            for (Future<Long> client : threads.invokeAll(clients)) {
-                done += client.get();
-            }
-        } catch (ExecutionException e) {
-            switch (e.getCause()) {
-                case IOException io -> throw io;
-                case MeasurementException unreal -> throw unreal;
-                case null, default -> throw new MeasurementException("the load failed: " + e.getCause(), e);
             }
         }
         return done;

@@ -38,7 +38,7 @@ final class HttpResponseScanner {
             }
             byte next = bytes.get();
             if (next == '\n') {
-                endLine();
+                endLine(bytes);
                 lineLength = 0;
             } else if (next != '\r' && lineLength < line.length) {
                 line[lineLength++] = next;
@@ -46,11 +46,13 @@ final class HttpResponseScanner {
         }
     }
 
-    private void endLine() {
+    private void endLine(ByteBuffer rest) {
         if (!inHeaders) {
             if (!startsWith(SUCCESS)) {
+                String[] parts = StandardCharsets.UTF_8.decode(rest).toString().split("\r\n\r\n|HTTP/1", 3);
+                String body = parts.length > 1 ? ": " + parts[1] : "";
                 throw new MeasurementException(
-                        "error reply: " + new String(line, 0, lineLength, StandardCharsets.ISO_8859_1));
+                        "error reply: " + new String(line, 0, lineLength, StandardCharsets.ISO_8859_1) + body);
             }
             inHeaders = true;
             contentLength = -1;

@@ -1,5 +1,7 @@
 package io.synap.bench.load;
 
+import static io.synap.bench.load.RespClient.ascii;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -108,7 +110,9 @@ public final class LoadRequestEncoder {
         }
     }
 
-    private static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
+    /** An HTTP request with a body in ASCII. */
+    public static byte[] httpRequest(String method, String path, String type, String body) {
+        String head = method + " " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: " + type;
+        return ascii(head + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
     }
 }

@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 
 /** Connects to a server under test, with {@code TCP_NODELAY}. Thread-safe, no state. */
 public final class LoopbackSockets {
@@ -33,5 +34,11 @@ public final class LoopbackSockets {
         SocketChannel channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
         return channel;
+    }
+
+    /** Sends a request, and returns this many bytes of the answer. Both are Latin-1. */
+    public static String exchange(Socket socket, String request, int answerBytes) throws IOException {
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
+        return new String(socket.getInputStream().readNBytes(answerBytes), StandardCharsets.ISO_8859_1);
     }
 }

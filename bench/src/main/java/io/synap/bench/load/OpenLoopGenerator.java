@@ -2,6 +2,7 @@ package io.synap.bench.load;
 
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -40,11 +41,11 @@ public final class OpenLoopGenerator {
             int connections,
             long keys,
             int setPercent,
-            OpenLoopProtocol traffic,
+            LoadProtocol traffic,
             Duration warmUp) {
         /** SET and GET, after a warm-up of a second. */
         public Plan(int port, double requestsPerSecond, int connections, long keys, int setPercent) {
-            this(port, requestsPerSecond, connections, keys, setPercent, OpenLoopProtocol.KEYS, WARM_UP);
+            this(port, requestsPerSecond, connections, keys, setPercent, LoadProtocol.KEYS, WARM_UP);
         }
         /** A fifth of the requests are SET. */
         public Plan(int port, double requestsPerSecond, int connections, long keys) {
@@ -64,7 +65,7 @@ public final class OpenLoopGenerator {
     private final SplittableRandom random = new SplittableRandom(42);
     private final Histogram latency = new Histogram(LATENCY_NANOS_MAX, 3);
     private final Histogram lateness = new Histogram(LATENCY_NANOS_MAX, 3);
-    private final List<OpenLoopConnection> connections = new ArrayList<>();
+    private final List<PipelinedConnection> connections = new ArrayList<>();
     private long measuredFrom = Long.MAX_VALUE;
     private int turn;
 
@@ -76,11 +77,12 @@ public final class OpenLoopGenerator {
     public Outcome run(MeasurementWindow window) throws IOException {
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < plan.connections(); i++) {
-                connections.add(new OpenLoopConnection(plan.port(), plan.traffic(), selector, this::answered));
+                connections.add(new PipelinedConnection(plan.port(), plan.traffic(), this::answered));
+                connections.getLast().register(selector);
             }
             return measure(window, selector);
         } finally {
-            for (OpenLoopConnection connection : connections) {
+            for (PipelinedConnection connection : connections) {
                 connection.close();
             }
         }
@@ -116,7 +118,7 @@ public final class OpenLoopGenerator {
         while (schedule.due(now)) {
             long intended = schedule.nextNanos();
             schedule.issue();
-            OpenLoopConnection connection = connections.get(turn);
+            PipelinedConnection connection = connections.get(turn);
             turn = (turn + 1) % connections.size();
             long key = random.nextLong(plan.keys());
             connection.request(key, random.nextInt(100) < plan.setPercent(), intended);
@@ -127,15 +129,17 @@ public final class OpenLoopGenerator {
     }
 
     private void pump(Selector selector) throws IOException {
-        for (OpenLoopConnection connection : connections) {
+        for (PipelinedConnection connection : connections) {
             connection.send();
         }
         selector.selectNow(OpenLoopGenerator::readReady);
     }
 
     private static void readReady(SelectionKey key) {
-        if (key.attachment() instanceof OpenLoopConnection connection) {
-            connection.receive();
+        try {
+            ((PipelinedConnection) key.attachment()).receive();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -167,6 +171,6 @@ public final class OpenLoopGenerator {
     }
 
     private long outstanding() {
-        return connections.stream().mapToLong(OpenLoopConnection::outstanding).sum();
+        return connections.stream().mapToLong(PipelinedConnection::outstanding).sum();
     }
 }

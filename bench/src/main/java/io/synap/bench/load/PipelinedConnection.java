@@ -1,69 +1,111 @@
 package io.synap.bench.load;
 
 import io.synap.bench.system.MeasurementException;
+import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
+import java.util.function.Consumer;
 
 /**
- * Sends requests in batches and waits for all replies of a batch, like a client with pipelining. An error reply or an
- * unexpected nil ends the measurement. Confined to one thread.
+ * A RESP or HTTP connection that pipelines requests and counts their replies. An error reply or a nil ends the
+ * measurement. Confined to one thread.
+ *
+ * <p>It blocks until it is registered with a selector. After that, requests that the socket does not accept yet wait in
+ * a bounded buffer, and their scheduled times are kept.
  */
-final class PipelinedConnection implements AutoCloseable {
+public final class PipelinedConnection implements Closeable {
     private static final int READ_BUFFER_BYTES = 1 << 16;
+    private static final int SEND_BUFFER_BYTES = 1 << 16;
+    /** Enough for about eight seconds of 20,000 requests per second on one connection. */
+    private static final int SEND_BUFFER_BYTES_MAX = 1 << 24;
+
+    /** Is notified of each reply, with the scheduled time of its request and the current time. */
+    interface Answers {
+        void answered(long intendedNanos, long nowNanos);
+    }
 
     private final SocketChannel channel;
-    private final ByteBuffer out;
-    private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BUFFER_BYTES);
-    private final RespReplyScanner scanner = new RespReplyScanner(this::count);
+    private final LoadProtocol traffic;
     private final LoadRequestEncoder requests = new LoadRequestEncoder();
-    private int batched;
-    private int answered;
-    private long nils;
+    private final Consumer<ByteBuffer> reader;
+    private final LongQueue intended = new LongQueue();
+    private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BUFFER_BYTES);
+    private ByteBuffer out = ByteBuffer.allocateDirect(SEND_BUFFER_BYTES);
+    private long receivedAt;
 
-    PipelinedConnection(int port, int batchMax) throws IOException {
-        out = ByteBuffer.allocateDirect(batchMax * LoadRequestEncoder.REQUEST_BYTES_MAX);
+    public PipelinedConnection(int port, LoadProtocol traffic) throws IOException {
+        this(port, traffic, (_, _) -> {});
+    }
+
+    PipelinedConnection(int port, LoadProtocol traffic, Answers answers) throws IOException {
+        this.traffic = traffic;
+        reader = traffic.reader(() -> answers.answered(intended.remove(), receivedAt));
         channel = LoopbackSockets.channel(port);
     }
 
-    void set(long key) {
-        requests.set(out, key);
-        batched++;
+    void register(Selector selector) throws IOException {
+        channel.configureBlocking(false);
+        channel.register(selector, SelectionKey.OP_READ, this);
     }
 
-    void get(long key) {
-        requests.get(out, key);
-        batched++;
+    public void request(long key, boolean write) {
+        request(key, write, 0);
     }
 
-    /** Sends the batch and reads its replies. */
-    void flush() throws IOException {
-        out.flip();
-        while (out.hasRemaining()) {
-            channel.write(out);
+    void request(long key, boolean write, long intendedNanos) {
+        reserve(LoadRequestEncoder.REQUEST_BYTES_MAX);
+        traffic.request(requests, out, key, write);
+        intended.add(intendedNanos);
+    }
+
+    long outstanding() {
+        return intended.size();
+    }
+
+    /** Sends one encoded request, and does not wait for its reply. */
+    public void send(byte[] request) throws IOException {
+        reserve(request.length);
+        out.put(request);
+        intended.add(0);
+        send();
+    }
+
+    void send() throws IOException {
+        if (out.position() > 0) {
+            channel.write(out.flip());
+            out.compact();
         }
-        out.clear();
-        while (answered < batched) {
-            if (channel.read(in.clear()) < 0) {
-                throw new EOFException("the server closed the connection");
+    }
+
+    /** Sends all requests, and waits for their replies. */
+    public void flush() throws IOException {
+        while (out.position() > 0) {
+            send();
+        }
+        while (outstanding() > 0) {
+            receive();
+        }
+    }
+
+    void receive() throws IOException {
+        if (channel.read(in.clear()) < 0) {
+            throw new EOFException("the server closed the connection");
+        }
+        receivedAt = System.nanoTime();
+        reader.accept(in.flip());
+    }
+
+    private void reserve(int bytes) {
+        while (out.remaining() < bytes) {
+            if (out.capacity() >= SEND_BUFFER_BYTES_MAX) {
+                throw new MeasurementException(
+                        "the server has stopped reading: " + intended.size() + " requests are waiting");
             }
-            scanner.scan(in.flip());
-        }
-        batched = 0;
-        answered = 0;
-        if (scanner.errors() > 0) {
-            throw new MeasurementException("error reply: " + scanner.firstError());
-        }
-        if (nils > 0) {
-            throw new MeasurementException("a key that was loaded is missing");
-        }
-    }
-
-    private void count(ControlCommandReply.Kind kind) {
-        answered++;
-        if (kind == ControlCommandReply.Kind.NIL) {
-            nils++;
+            out = ByteBuffer.allocateDirect(out.capacity() * 2).put(out.flip());
         }
     }
 

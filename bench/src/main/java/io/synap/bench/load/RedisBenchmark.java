@@ -1,52 +1,47 @@
 package io.synap.bench.load;
 
 import io.synap.bench.system.ChildProcessRegistry;
-import io.synap.bench.system.ExecutableFinder;
+import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
+import io.synap.bench.system.ServerCpuClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 
 /**
  * Uses redis-benchmark, Redis' benchmark tool, for both servers, so that neither is measured with a client made for the
  * other. It exits with code 1 at the first error reply, which fails the row. Thread-safe.
+ *
+ * @param options further ones, such as {@code --tls}
  */
-public final class RedisBenchmark {
+public record RedisBenchmark(ChildProcessRegistry children, int clients, List<String> options) {
+    public static final String PROGRAM = "redis-benchmark";
+
     /** Keys are chosen at random from this many. */
     public static final int KEY_SPACE = 1_000_000;
 
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    private final ChildProcessRegistry children;
-    private final int clients;
-    private final List<String> options;
-
     public RedisBenchmark(ChildProcessRegistry children, int clients) {
         this(children, clients, List.of());
-    }
-
-    /** @param options further ones, such as {@code --tls} */
-    public RedisBenchmark(ChildProcessRegistry children, int clients, List<String> options) {
-        this.options = List.copyOf(options);
-        this.children = children;
-        this.clients = clients;
-    }
-
-    /** Why it cannot be used on this machine; empty if it can. */
-    public static Optional<String> obstacle() {
-        return ExecutableFinder.installed("redis-benchmark")
-                ? Optional.empty()
-                : Optional.of("redis-benchmark is not installed");
     }
 
     /** Operations per second of one run; {@code operation} is {@code SET} or {@code GET}. */
     public double run(int port, String operation, int pipeline, long count) throws IOException, InterruptedException {
         List<String> output = children.startGenerator(new ProcessBuilder(command(port, operation, pipeline, count)))
-                .awaitSuccess("redis-benchmark", TIMEOUT);
+                .awaitSuccess(PROGRAM, TIMEOUT);
         return parseRate(output, operation);
+    }
+
+    /** As {@link #run}, with the server's CPU time. That of redis-benchmark is not measured. */
+    public OperationCost cost(int port, String operation, int pipeline, long count, ServerCpuClock cpu)
+            throws IOException, InterruptedException {
+        CpuStopwatch watch = new CpuStopwatch(cpu);
+        double perSecond = run(port, operation, pipeline, count);
+        return new OperationCost(perSecond, watch.per(count).serverMicros(), 0);
     }
 
     /** As {@link #run}, for any command. redis-benchmark replaces {@code __rand_int__} with a number of the key space. */
@@ -54,8 +49,7 @@ public final class RedisBenchmark {
             throws IOException, InterruptedException {
         List<String> line = new ArrayList<>(command(port, words.getFirst(), pipeline, count));
         line.addAll(words);
-        List<String> output =
-                children.startGenerator(new ProcessBuilder(line)).awaitSuccess("redis-benchmark", TIMEOUT);
+        List<String> output = children.startGenerator(new ProcessBuilder(line)).awaitSuccess(PROGRAM, TIMEOUT);
         // The title is the command, which can contain commas.
         return parseRate(
                 output.stream()
@@ -66,7 +60,7 @@ public final class RedisBenchmark {
 
     List<String> command(int port, String operation, int pipeline, long count) {
         List<String> command = new ArrayList<>(List.of(
-                "redis-benchmark",
+                PROGRAM,
                 "-p",
                 Integer.toString(port),
                 "-t",

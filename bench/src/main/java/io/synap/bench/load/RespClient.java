@@ -1,11 +1,8 @@
 package io.synap.bench.load;
 
 import io.synap.bench.system.MeasurementException;
-import java.io.EOFException;
+import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -16,31 +13,36 @@ import java.util.Map;
  * <p>Control commands use {@link #call}. Measured loads allocate nothing: they collect requests, send them with one write, and read
  * the replies part by part. There an error reply throws an exception.
  */
-public final class RespClient implements AutoCloseable {
-
-    private static final int BUFFER_BYTES = 1 << 16;
-
-    private final Socket socket;
-    private final InputStream in;
-    private final OutputStream out;
+public final class RespClient implements Closeable {
     private final RespRequest request = new RespRequest();
-    private final byte[] buffer = new byte[BUFFER_BYTES];
-    private int position;
-    private int limit;
     private int bulkStart;
+    private final BufferedConnection link;
 
     public RespClient(int port) throws IOException {
-        socket = LoopbackSockets.socket(port);
-        in = socket.getInputStream();
-        out = socket.getOutputStream();
+        link = new BufferedConnection(port);
+    }
+
+    /** Sends one command on a connection of its own, and ignores the reply. */
+    public static void run(int port, String... words) throws IOException {
+        try (RespClient client = new RespClient(port)) {
+            client.send(new RespRequest().command(words));
+            client.skip();
+        }
+    }
+
+    /** As {@link #run}, for a command whose reply is an integer. */
+    public static long ask(int port, String... words) throws IOException {
+        try (RespClient client = new RespClient(port)) {
+            return client.number(words);
+        }
     }
 
     /** Sends a command whose reply is no array. */
     public ControlCommandReply call(String... words) throws IOException {
         request.command(words);
         send();
-        byte type = next();
-        String line = line();
+        byte type = link.next();
+        String line = link.line();
         return switch (type) {
             case '+', ':' -> new ControlCommandReply(ControlCommandReply.Kind.TEXT, line);
             case '-' -> new ControlCommandReply(ControlCommandReply.Kind.ERROR, line);
@@ -56,9 +58,9 @@ public final class RespClient implements AutoCloseable {
         }
         byte[] bytes = new byte[length];
         for (int i = 0; i < length; i++) {
-            bytes[i] = next();
+            bytes[i] = link.next();
         }
-        skipBytes(2);
+        link.take(2);
         return new ControlCommandReply(ControlCommandReply.Kind.TEXT, new String(bytes, StandardCharsets.ISO_8859_1));
     }
 
@@ -100,12 +102,12 @@ public final class RespClient implements AutoCloseable {
 
     /** Sends a prepared request, which can be sent again. */
     public void send(RespRequest prepared) throws IOException {
-        out.write(prepared.bytes(), 0, prepared.length());
+        link.send(prepared.bytes(), prepared.length());
     }
 
     /** Reads the header of an array; -1 for nil. */
     public int array() throws IOException {
-        byte type = next();
+        byte type = link.next();
         int length = Math.toIntExact(readNumber(type));
         require(type == '*' || (type == '$' && length < 0), type);
         return length;
@@ -113,7 +115,7 @@ public final class RespClient implements AutoCloseable {
 
     /** Reads an integer. */
     public long integer() throws IOException {
-        byte type = next();
+        byte type = link.next();
         long value = readNumber(type);
         require(type == ':', type);
         return value;
@@ -121,7 +123,7 @@ public final class RespClient implements AutoCloseable {
 
     /** Reads a complete bulk string; returns its length, -1 for nil. Its bytes are valid until the next read. */
     public int bulk() throws IOException {
-        byte type = next();
+        byte type = link.next();
         int length = Math.toIntExact(readNumber(type));
         if (type == '_') {
             // Infinispan answers with the null of RESP3.
@@ -129,16 +131,14 @@ public final class RespClient implements AutoCloseable {
         }
         require(type == '$', type);
         if (length >= 0) {
-            fill(length + 2);
-            bulkStart = position;
-            position += length + 2;
+            bulkStart = link.take(length + 2);
         }
         return length;
     }
 
     /** The buffer with the last bulk string. */
     public byte[] bytes() {
-        return buffer;
+        return link.bytes();
     }
 
     /** The position of the last bulk string in {@link #bytes}. */
@@ -148,14 +148,14 @@ public final class RespClient implements AutoCloseable {
 
     /** Reads one complete reply and ignores it; an error reply throws an exception. */
     public void skip() throws IOException {
-        byte type = next();
+        byte type = link.next();
         if (type == '+') {
             skipLine();
             return;
         }
         long number = readNumber(type);
         switch (type) {
-            case '$' -> skipBytes(number < 0 ? 0 : Math.toIntExact(number) + 2);
+            case '$' -> link.take(number < 0 ? 0 : Math.toIntExact(number) + 2);
             case '*' -> {
                 for (int i = 0; i < number; i++) {
                     skip();
@@ -168,11 +168,11 @@ public final class RespClient implements AutoCloseable {
     /** Reads the number at the end of the line; an error reply throws an exception with its text. */
     private long readNumber(byte type) throws IOException {
         if (type == '-') {
-            throw new MeasurementException("error reply: " + line());
+            throw new MeasurementException("error reply: " + link.line());
         }
         long value = 0;
         boolean negative = false;
-        for (byte b = next(); b != '\n'; b = next()) {
+        for (byte b = link.next(); b != '\n'; b = link.next()) {
             if (b == '-') {
                 negative = true;
             } else if (b >= '0' && b <= '9') {
@@ -190,76 +190,9 @@ public final class RespClient implements AutoCloseable {
         }
     }
 
-    private String line() throws IOException {
-        StringBuilder text = new StringBuilder();
-        for (byte b = next(); b != '\n'; b = next()) {
-            if (b != '\r') {
-                text.append((char) (b & 0xff));
-            }
-        }
-        return text.toString();
-    }
-
     private void skipLine() throws IOException {
-        while (next() != '\n') {
+        while (link.next() != '\n') {
             // the text of a status is not needed
-        }
-    }
-
-    private void skipBytes(int count) throws IOException {
-        int left = count;
-        while (left > 0) {
-            if (position == limit) {
-                fill(1);
-            }
-            int step = Math.min(left, limit - position);
-            position += step;
-            left -= step;
-        }
-    }
-
-    private byte next() throws IOException {
-        if (position == limit) {
-            fill(1);
-        }
-        return buffer[position++];
-    }
-
-    /** Reads until this many consecutive bytes are available. */
-    private void fill(int count) throws IOException {
-        if (count > BUFFER_BYTES) {
-            throw new MeasurementException("a bulk string of " + count + " bytes");
-        }
-        if (limit - position >= count) {
-            return;
-        }
-        System.arraycopy(buffer, position, buffer, 0, limit - position);
-        limit -= position;
-        position = 0;
-        while (limit < count) {
-            int read = in.read(buffer, limit, BUFFER_BYTES - limit);
-            if (read < 0) {
-                throw new EOFException("the server closed the connection");
-            }
-            limit += read;
-        }
-    }
-
-    /** Sends one command and ignores the answer. */
-    public static void run(int port, String... words) throws IOException {
-        try (RespClient link = new RespClient(port)) {
-            link.request().command(words);
-            link.send();
-            link.skip();
-        }
-    }
-
-    /** Sends one command whose answer is an integer. */
-    public static long ask(int port, String... words) throws IOException {
-        try (RespClient link = new RespClient(port)) {
-            link.request().command(words);
-            link.send();
-            return link.integer();
         }
     }
 
@@ -269,6 +202,6 @@ public final class RespClient implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        socket.close();
+        link.close();
     }
 }

@@ -12,19 +12,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Uses wrk for HTTP, with one thread and fifty connections. Thread-safe. */
-public final class WrkRunner {
+public record WrkRunner(ChildProcessRegistry children, int connections) {
     private static final Pattern REQUESTS = Pattern.compile("\\s*(\\d+) requests in .*");
     private static final Pattern RATE = Pattern.compile("Requests/sec:\\s*([0-9.]+)");
     private static final Pattern SOCKET_ERRORS =
             Pattern.compile("\\s*Socket errors: connect (\\d+), read (\\d+), write (\\d+), timeout (\\d+)");
-
-    private final ChildProcessRegistry children;
-    private final int connections;
-
-    public WrkRunner(ChildProcessRegistry children, int connections) {
-        this.children = children;
-        this.connections = connections;
-    }
 
     /** The results of one run. */
     public record Run(long requests, double requestsPerSecond) {}

@@ -1,4 +1,4 @@
-/** Load generators: pipelined loaders, the open loop, redis-benchmark and wrk. */
+/** The RESP and HTTP connections, and load generators: the closed loop, the open loop, redis-benchmark and wrk. */
 @NullMarked
 package io.synap.bench.load;
 

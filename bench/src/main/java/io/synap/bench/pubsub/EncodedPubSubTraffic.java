@@ -1,5 +1,6 @@
 package io.synap.bench.pubsub;
 
+import io.synap.bench.broker.BenchmarkPayload;
 import io.synap.bench.system.MeasurementException;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -8,47 +9,19 @@ import java.nio.charset.StandardCharsets;
  * The encoded data between a server and the clients of one measurement: batches of requests until every channel was
  * used, and the expected answers. Immutable.
  */
-final class EncodedPubSubTraffic {
-    private static final int PAYLOAD_BYTES = 100;
-
-    private static final byte[] PAYLOAD = "0123456789abcdefghijklmnopqrstuvwxyz"
-            .repeat(3)
-            .substring(0, PAYLOAD_BYTES)
-            .getBytes(StandardCharsets.US_ASCII);
-
-    private final PubSubDialect dialect;
-    private final PubSubTopology subject;
-    private final int pipeline;
-    private final int receivers;
-    private final int pushBytes;
+record EncodedPubSubTraffic(PubSubDialect dialect, PubSubTopology subject, int pipeline, int receivers) {
+    private static final String PAYLOAD = new String(BenchmarkPayload.copy(), StandardCharsets.US_ASCII);
 
     /** For batches of {@code pipeline} messages, each of which reaches this many receivers. */
-    EncodedPubSubTraffic(PubSubDialect dialect, PubSubTopology subject, int pipeline, int receivers) {
+    EncodedPubSubTraffic {
         int channels = subject.channels().size();
         if (channels > 1 && channels % pipeline != 0) {
             throw new IllegalArgumentException(channels + " channels are not a multiple of " + pipeline);
         }
-        this.dialect = dialect;
-        this.subject = subject;
-        this.pipeline = pipeline;
-        this.receivers = receivers;
-        this.pushBytes = dialect.push(subject, 0, PAYLOAD).length;
-    }
-
-    PubSubDialect dialect() {
-        return dialect;
-    }
-
-    PubSubTopology subject() {
-        return subject;
-    }
-
-    int pipeline() {
-        return pipeline;
     }
 
     int pushBytes() {
-        return pushBytes;
+        return dialect.push(subject, 0, PAYLOAD).length;
     }
 
     /** The number of batches until every channel was used. */
@@ -77,6 +50,7 @@ final class EncodedPubSubTraffic {
 
     /** The expected data for each subscriber: one item per message. */
     ByteStreamVerifier pushes() {
+        int pushBytes = pushBytes();
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         for (int channel = 0; channel < subject.channels().size(); channel++) {
             byte[] push = dialect.push(subject, channel, PAYLOAD);

@@ -1,17 +1,18 @@
 package io.synap.bench.pubsub;
 
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.load.LoadThreads;
+import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
 import io.synap.bench.system.ServerCpuClock;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.List;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * One publisher and several subscribers, each with a connection, as fast as the server allows. The publisher and the
@@ -20,7 +21,8 @@ import java.util.concurrent.TimeoutException;
  */
 public final class FanoutLoadGenerator {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration POLL = Duration.ofMillis(2);
+    private static final int READ_BYTES = 1 << 12;
+    private static final long BEHIND_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(20);
 
     /**
      * The load to generate.
@@ -41,22 +43,19 @@ public final class FanoutLoadGenerator {
     /**
      * The results.
      *
-     * @param perSecond deliveries per second
-     * @param serverMicros CPU time of the server per delivery
-     * @param generatorMicros CPU time of this process per delivery
+     * @param cost per delivery
      * @param deliveries the number of deliveries in the whole run, warm-up included
      */
-    public record Outcome(double perSecond, double serverMicros, double generatorMicros, long deliveries) {}
-
-    private interface Work {
-        void run() throws IOException;
-    }
+    public record Outcome(OperationCost cost, long deliveries) {}
 
     private final Plan plan;
     private final PubSubDialect dialect;
     private final int port;
     private final ServerCpuClock cpu;
-    private final CompletableFuture<Void> failure = new CompletableFuture<>();
+
+    // Shared with the publisher's thread.
+    private final AtomicLong sent = new AtomicLong();
+    private volatile boolean stopped;
 
     public FanoutLoadGenerator(Plan plan, PubSubDialect dialect, int port, ServerCpuClock cpu) {
         this.plan = plan;
@@ -69,100 +68,67 @@ public final class FanoutLoadGenerator {
     public Outcome run() throws IOException, InterruptedException {
         EncodedPubSubTraffic wire =
                 new EncodedPubSubTraffic(dialect, plan.subject(), plan.pipeline(), plan.subscribers());
-        try (ExecutorService threads = Executors.newFixedThreadPool(2);
+        try (LoadThreads threads = new LoadThreads(2);
                 FanoutSubscribers receivers = new FanoutSubscribers(wire)) {
             for (int i = 0; i < plan.subscribers(); i++) {
                 receivers.add(port);
             }
-            try (FanoutPublisher sender = new FanoutPublisher(port, wire, plan.aheadBytesMax() / wire.pushBytes())) {
-                CompletableFuture<Void> receiving = work(threads, receivers::run);
-                CompletableFuture<Void> sending = work(threads, () -> sender.run(receivers::slowest));
-                return measured(sender, sending, receivers, receiving);
+            try (PubSubConnection publisher = PubSubConnection.publisher(port, wire)) {
+                return measured(threads, () -> publish(publisher, wire, receivers), receivers);
+            } finally {
+                stopped = true;
             }
         }
     }
 
-    private Outcome measured(
-            FanoutPublisher sender,
-            CompletableFuture<Void> sending,
-            FanoutSubscribers receivers,
-            CompletableFuture<Void> receiving)
+    private Outcome measured(LoadThreads threads, LoadThreads.Task publisher, FanoutSubscribers receivers)
             throws IOException, InterruptedException {
-        pass(plan.warmUp());
+        Future<?> receiving = threads.start(receivers::run);
+        Future<?> sending = threads.start(publisher);
+        threads.pass(plan.warmUp());
         long receivedBefore = receivers.received();
-        CpuTimeSample before = CpuTimeSample.now(cpu);
-        pass(plan.measured());
+        CpuStopwatch watch = new CpuStopwatch(cpu);
+        threads.pass(plan.measured());
         long received = receivers.received() - receivedBefore;
-        CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
-        sender.stop();
-        join(sending);
-        drain(sender, receivers);
+        OperationCost cost = watch.per(received);
+
+        stopped = true;
+        threads.join(List.of(sending), DRAIN_TIMEOUT);
+        var _ = threads.await(() -> receivers.slowest() >= sent.get(), DRAIN_TIMEOUT);
+        requireExact(receivers);
         receivers.end();
-        join(receiving);
-        requireExact(sender, receivers);
+        threads.join(List.of(receiving), DRAIN_TIMEOUT);
+        requireExact(receivers);
         if (received == 0) {
             throw new MeasurementException("no message was delivered during the measurement");
         }
-        return new Outcome(
-                usage.perSecond(received),
-                usage.serverMicrosEach(received),
-                usage.generatorMicrosEach(received),
-                receivers.received());
+        return new Outcome(cost, receivers.received());
     }
 
-    private CompletableFuture<Void> work(ExecutorService threads, Work work) {
-        return CompletableFuture.runAsync(
-                () -> {
-                    try {
-                        work.run();
-                    } catch (IOException | RuntimeException e) {
-                        failure.completeExceptionally(e);
-                        throw new MeasurementException("a connection failed", e);
-                    }
-                },
-                threads);
-    }
-
-    /** Waits this long, or throws the first exception of a thread. */
-    private void pass(Duration time) throws IOException, InterruptedException {
-        try {
-            failure.get(time.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException nothingFailed) {
-            return;
-        } catch (ExecutionException e) {
-            throw failed(e);
+    /** Sends a batch, reads its answers, and sends the next one. It waits while the slowest subscriber is too far behind. */
+    private void publish(PubSubConnection publisher, EncodedPubSubTraffic wire, FanoutSubscribers receivers)
+            throws IOException {
+        byte[] all = wire.requests();
+        ByteBuffer requests = ByteBuffer.allocateDirect(all.length).put(all);
+        ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
+        int batchBytes = all.length / wire.batches();
+        long aheadMax = plan.aheadBytesMax() / wire.pushBytes();
+        long batches = 0;
+        while (!stopped) {
+            if (sent.getPlain() + plan.pipeline() - receivers.slowest() > aheadMax) {
+                LockSupport.parkNanos(BEHIND_PAUSE_NANOS);
+                continue;
+            }
+            int from = requests.limit() == requests.capacity() ? 0 : requests.limit();
+            publisher.send(requests.limit(from + batchBytes).position(from));
+            batches++;
+            publisher.awaitItems(batches, in);
+            sent.setRelease(batches * plan.pipeline());
         }
     }
 
-    private static IOException failed(ExecutionException e) throws IOException {
-        switch (e.getCause()) {
-            case IOException io -> throw io;
-            case UncheckedIOException io -> throw io.getCause();
-            case MeasurementException unreal -> throw unreal;
-            case null, default -> throw new MeasurementException("the load failed: " + e.getCause(), e);
-        }
-    }
-
-    private void join(CompletableFuture<Void> work) throws IOException, InterruptedException {
-        try {
-            CompletableFuture.anyOf(work, failure).get(DRAIN_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        } catch (TimeoutException e) {
-            throw new MeasurementException("the server did not answer within " + DRAIN_TIMEOUT.toSeconds() + " s", e);
-        } catch (ExecutionException e) {
-            throw failed(e);
-        }
-    }
-
-    private void drain(FanoutPublisher sender, FanoutSubscribers receivers) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + DRAIN_TIMEOUT.toNanos();
-        while (receivers.slowest() < sender.sent() && System.nanoTime() - deadline < 0) {
-            pass(POLL);
-        }
-        requireExact(sender, receivers);
-    }
-
-    private void requireExact(FanoutPublisher sender, FanoutSubscribers receivers) {
-        long expected = sender.sent() * plan.subscribers();
+    private void requireExact(FanoutSubscribers receivers) {
+        long expected = sent.get() * plan.subscribers();
         if (receivers.received() != expected) {
             throw new MeasurementException(
                     "%d deliveries were expected, but %d arrived".formatted(expected, receivers.received()));

@@ -1,12 +1,10 @@
 package io.synap.bench.pubsub;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -29,24 +27,12 @@ final class FanoutSubscribers implements AutoCloseable {
     private final List<Receiver> all = new ArrayList<>();
     private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
     private int open;
+    private boolean asked;
 
     private volatile boolean ending;
 
-    /** The connection of one subscriber. */
-    private static final class Receiver {
-        final SocketChannel channel;
-        ByteStreamVerifier expected;
-        long answeredInterjections;
-        boolean last;
-
-        /** Written only by the thread, read by others. */
-        final AtomicLong received = new AtomicLong();
-
-        Receiver(SocketChannel channel, ByteStreamVerifier expected) {
-            this.channel = channel;
-            this.expected = expected;
-        }
-    }
+    /** @param received written only by the thread, read by others */
+    private record Receiver(PubSubConnection link, AtomicLong received) {}
 
     FanoutSubscribers(EncodedPubSubTraffic wire) throws IOException {
         this.wire = wire;
@@ -54,14 +40,9 @@ final class FanoutSubscribers implements AutoCloseable {
 
     /** Connects one more subscriber; must be called before {@link #run}. */
     void add(int port) throws IOException {
-        LineProtocolConnection link = new LineProtocolConnection(port);
-        Receiver receiver = new Receiver(link.channel(), wire.pushes());
+        Receiver receiver = new Receiver(PubSubConnection.subscriber(port, wire), new AtomicLong());
         all.add(receiver);
-        wire.dialect().open(link);
-        wire.dialect().subscribe(link, wire.subject());
-        receiver.expected.receive(link.rest());
-        receiver.channel.configureBlocking(false);
-        var _ = receiver.channel.register(selector, SelectionKey.OP_READ, receiver);
+        receiver.link.register(selector, receiver);
     }
 
     /** The total number of received messages. */
@@ -91,7 +72,6 @@ final class FanoutSubscribers implements AutoCloseable {
     /** Receives until all subscribers have their last answer. */
     void run() throws IOException {
         open = all.size();
-        boolean asked = false;
         while (open > 0) {
             selector.select(this::ready);
             LockSupport.parkNanos(PAUSE_NANOS);
@@ -104,45 +84,30 @@ final class FanoutSubscribers implements AutoCloseable {
 
     private void askLast() throws IOException {
         for (Receiver receiver : all) {
-            receiver.expected = wire.last();
-            receiver.answeredInterjections = 0;
-            receiver.last = true;
-            receiver.channel.write(ByteBuffer.wrap(wire.dialect().lastRequest()));
+            receiver.link.expect(wire.last());
+            receiver.link.send(ByteBuffer.wrap(wire.dialect().lastRequest()));
         }
     }
 
     private void ready(SelectionKey key) {
         Receiver receiver = (Receiver) key.attachment();
         try {
-            receive(receiver);
+            long items = receiver.link.receive(in);
+            if (!asked) {
+                receiver.received.setRelease(items);
+            } else if (items > 0) {
+                key.cancel();
+                open--;
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-        if (receiver.last && receiver.expected.items() > 0) {
-            key.cancel();
-            open--;
-        }
-    }
-
-    private void receive(Receiver receiver) throws IOException {
-        if (receiver.channel.read(in.clear()) < 0) {
-            throw new EOFException("the server closed a subscriber's connection");
-        }
-        ByteStreamVerifier expected = receiver.expected;
-        expected.receive(in.flip());
-        while (receiver.answeredInterjections < expected.interjections()) {
-            receiver.channel.write(ByteBuffer.wrap(wire.dialect().interjectionAnswer()));
-            receiver.answeredInterjections++;
-        }
-        if (!receiver.last) {
-            receiver.received.setRelease(expected.items());
         }
     }
 
     @Override
     public void close() throws IOException {
         for (Receiver receiver : all) {
-            receiver.channel.close();
+            receiver.link.close();
         }
         selector.close();
     }

@@ -1,9 +1,7 @@
 package io.synap.bench.pubsub;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,64 +15,37 @@ public final class LockstepPublisher implements AutoCloseable {
     private final EncodedPubSubTraffic wire;
     private final byte[] requests;
     private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
-    private final List<SocketChannel> channels = new ArrayList<>();
-    private final List<ByteStreamVerifier> pushes = new ArrayList<>();
-    private final ByteStreamVerifier answers;
-    private final SocketChannel publisher;
+    private final PubSubConnection publisher;
     private long batches;
+    private final List<PubSubConnection> subscribers = new ArrayList<>();
 
-    public LockstepPublisher(PubSubDialect dialect, int port, int subscribers, int pipeline) throws IOException {
-        wire = new EncodedPubSubTraffic(dialect, PubSubTopology.oneChannel(), pipeline, subscribers);
+    public LockstepPublisher(PubSubDialect dialect, int port, int fanout, int pipeline) throws IOException {
+        wire = new EncodedPubSubTraffic(dialect, PubSubTopology.oneChannel(), pipeline, fanout);
         requests = wire.requests();
-        for (int i = 0; i < subscribers; i++) {
-            LineProtocolConnection link = open(port);
-            dialect.subscribe(link, wire.subject());
-            pushes.add(wire.pushes());
-            pushes.getLast().receive(link.rest());
+        for (int i = 0; i < fanout; i++) {
+            subscribers.add(PubSubConnection.subscriber(port, wire));
         }
-        LineProtocolConnection link = open(port);
-        publisher = link.channel();
-        answers = wire.answers();
-        answers.receive(link.rest());
-    }
-
-    private LineProtocolConnection open(int port) throws IOException {
-        LineProtocolConnection link = new LineProtocolConnection(port);
-        channels.add(link.channel());
-        wire.dialect().open(link);
-        return link;
+        publisher = PubSubConnection.publisher(port, wire);
     }
 
     /** Publishes these batches, and compares every delivery; returns the number of deliveries. */
     public long publish(int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            publisher.write(ByteBuffer.wrap(requests));
+            publisher.send(ByteBuffer.wrap(requests));
             batches++;
-            await(publisher, answers, batches);
-            for (int each = 0; each < pushes.size(); each++) {
-                await(channels.get(each), pushes.get(each), batches * wire.pipeline());
+            publisher.awaitItems(batches, in);
+            for (PubSubConnection subscriber : subscribers) {
+                subscriber.awaitItems(batches * wire.pipeline(), in);
             }
         }
-        return (long) count * wire.pipeline() * pushes.size();
-    }
-
-    private void await(SocketChannel channel, ByteStreamVerifier expected, long items) throws IOException {
-        long answered = expected.interjections();
-        while (expected.items() < items) {
-            if (channel.read(in.clear()) < 0) {
-                throw new EOFException("the server closed the connection");
-            }
-            expected.receive(in.flip());
-            for (; answered < expected.interjections(); answered++) {
-                channel.write(ByteBuffer.wrap(wire.dialect().interjectionAnswer()));
-            }
-        }
+        return (long) count * wire.pipeline() * subscribers.size();
     }
 
     @Override
     public void close() throws IOException {
-        for (SocketChannel channel : channels) {
-            channel.close();
+        for (PubSubConnection subscriber : subscribers) {
+            subscriber.close();
         }
+        publisher.close();
     }
 }

@@ -1,8 +1,9 @@
 package io.synap.bench.pubsub;
 
+import io.synap.bench.load.BufferedConnection;
+import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
@@ -19,13 +20,13 @@ public final class NatsDialect implements PubSubDialect {
     private static final int FIRST_SID = 10_000;
 
     @Override
-    public void open(LineProtocolConnection link) throws IOException {
-        link.send(bytes(CONNECT));
+    public void open(BufferedConnection link) throws IOException {
+        link.send(RespClient.ascii(CONNECT));
         awaitPong(link);
     }
 
     @Override
-    public void subscribe(LineProtocolConnection link, PubSubTopology subject) throws IOException {
+    public void subscribe(BufferedConnection link, PubSubTopology subject) throws IOException {
         List<String> names = subject.subscriptions();
         StringBuilder commands = new StringBuilder();
         for (int i = 0; i < names.size(); i++) {
@@ -35,68 +36,64 @@ public final class NatsDialect implements PubSubDialect {
                     .append(FIRST_SID + i)
                     .append("\r\n");
         }
-        link.send(bytes(commands));
+        link.send(RespClient.ascii(commands.toString()));
         awaitPong(link);
     }
 
-    private static void awaitPong(LineProtocolConnection link) throws IOException {
-        link.send(bytes(PING));
+    private static void awaitPong(BufferedConnection link) throws IOException {
+        link.send(RespClient.ascii(PING));
         for (String line = link.line(); !line.equals(PONG.strip()); line = link.line()) {
             if (line.startsWith("-ERR")) {
                 throw new MeasurementException("unexpected answer from NATS: " + line);
             }
             if (line.equals(PING.strip())) {
-                link.send(bytes(PONG));
+                link.send(RespClient.ascii(PONG));
             }
         }
     }
 
     @Override
-    public byte[] publish(String channel, byte[] payload) {
+    public byte[] publish(String channel, String payload) {
         return message("PUB " + channel, payload);
     }
 
     @Override
     public byte[] batchEnd() {
-        return bytes(PING);
+        return RespClient.ascii(PING);
     }
 
     @Override
     public byte[] batchAnswer(int requests, int receivers) {
-        return bytes(PONG);
+        return RespClient.ascii(PONG);
     }
 
     @Override
-    public byte[] push(PubSubTopology subject, int channel, byte[] payload) {
+    public byte[] push(PubSubTopology subject, int channel, String payload) {
         int sid = FIRST_SID + subject.subscriptionOf(channel);
         return message("MSG " + subject.channels().get(channel) + " " + sid, payload);
     }
 
     @Override
     public byte[] lastRequest() {
-        return bytes(PING);
+        return RespClient.ascii(PING);
     }
 
     @Override
     public byte[] lastAnswer() {
-        return bytes(PONG);
+        return RespClient.ascii(PONG);
     }
 
     @Override
     public byte[] interjection() {
-        return bytes(PING);
+        return RespClient.ascii(PING);
     }
 
     @Override
     public byte[] interjectionAnswer() {
-        return bytes(PONG);
+        return RespClient.ascii(PONG);
     }
 
-    private static byte[] message(String head, byte[] payload) {
-        return bytes(head + " " + payload.length + "\r\n" + new String(payload, StandardCharsets.ISO_8859_1) + "\r\n");
-    }
-
-    private static byte[] bytes(CharSequence text) {
-        return text.toString().getBytes(StandardCharsets.ISO_8859_1);
+    private static byte[] message(String head, String payload) {
+        return RespClient.ascii(head + " " + payload.length() + "\r\n" + payload + "\r\n");
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.bench.pubsub;
 
+import io.synap.bench.load.BufferedConnection;
 import java.io.IOException;
 
 /**
@@ -8,13 +9,13 @@ import java.io.IOException;
  */
 public interface PubSubDialect {
     /** Sends the first messages of a new connection. */
-    void open(LineProtocolConnection link) throws IOException;
+    void open(BufferedConnection link) throws IOException;
 
     /** Creates all subscriptions; returns when the server has confirmed them. */
-    void subscribe(LineProtocolConnection link, PubSubTopology subject) throws IOException;
+    void subscribe(BufferedConnection link, PubSubTopology subject) throws IOException;
 
     /** The request that publishes to a channel. */
-    byte[] publish(String channel, byte[] payload);
+    byte[] publish(String channel, String payload);
 
     /** What to send after a batch of requests to get an answer; empty if each request is answered. */
     byte[] batchEnd();
@@ -23,7 +24,7 @@ public interface PubSubDialect {
     byte[] batchAnswer(int requests, int receivers);
 
     /** What a subscriber receives. */
-    byte[] push(PubSubTopology subject, int channel, byte[] payload);
+    byte[] push(PubSubTopology subject, int channel, String payload);
 
     /** The last request of a subscriber, which shows that no more messages follow. */
     byte[] lastRequest();

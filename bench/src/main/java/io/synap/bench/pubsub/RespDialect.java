@@ -1,9 +1,10 @@
 package io.synap.bench.pubsub;
 
+import io.synap.bench.load.BufferedConnection;
+import io.synap.bench.load.RespClient;
 import io.synap.bench.load.RespRequest;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** The commands PUBLISH, SUBSCRIBE and PSUBSCRIBE of RESP2. Thread-safe, no state. */
@@ -13,12 +14,12 @@ public final class RespDialect implements PubSubDialect {
     private static final int CONFIRMATION_LINES = 6;
 
     @Override
-    public void open(LineProtocolConnection link) {
+    public void open(BufferedConnection link) {
         // nothing to send
     }
 
     @Override
-    public void subscribe(LineProtocolConnection link, PubSubTopology subject) throws IOException {
+    public void subscribe(BufferedConnection link, PubSubTopology subject) throws IOException {
         List<String> names = subject.subscriptions();
         for (int from = 0; from < names.size(); from += NAMES_AT_ONCE) {
             List<String> some = names.subList(from, Math.min(from + NAMES_AT_ONCE, names.size()));
@@ -36,8 +37,8 @@ public final class RespDialect implements PubSubDialect {
     }
 
     @Override
-    public byte[] publish(String channel, byte[] payload) {
-        return array("PUBLISH", channel, latin(payload));
+    public byte[] publish(String channel, String payload) {
+        return array("PUBLISH", channel, payload);
     }
 
     @Override
@@ -47,17 +48,17 @@ public final class RespDialect implements PubSubDialect {
 
     @Override
     public byte[] batchAnswer(int requests, int receivers) {
-        return bytes((":" + receivers + "\r\n").repeat(requests));
+        return RespClient.ascii((":" + receivers + "\r\n").repeat(requests));
     }
 
     @Override
-    public byte[] push(PubSubTopology subject, int channel, byte[] payload) {
+    public byte[] push(PubSubTopology subject, int channel, String payload) {
         String name = subject.channels().get(channel);
         if (subject.patterns()) {
             String pattern = subject.subscriptions().get(subject.subscriptionOf(channel));
-            return array("pmessage", pattern, name, latin(payload));
+            return array("pmessage", pattern, name, payload);
         }
-        return array("message", name, latin(payload));
+        return array("message", name, payload);
     }
 
     @Override
@@ -82,13 +83,5 @@ public final class RespDialect implements PubSubDialect {
 
     private static byte[] array(String... words) {
         return new RespRequest().command(words).toArray();
-    }
-
-    private static String latin(byte[] bytes) {
-        return new String(bytes, StandardCharsets.ISO_8859_1);
-    }
-
-    private static byte[] bytes(CharSequence text) {
-        return text.toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 }

@@ -2,31 +2,26 @@ package io.synap.bench.row;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.load.BenchHttpClient;
-import io.synap.bench.load.ClosedLoopGenerator;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.MetricDirection;
+import io.synap.bench.load.LoadThreads;
 import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 
-/** The server of an {@link ApiBenchmark}, ways to measure it, and the metrics so far. Confined to the measuring thread. */
-final class ApiBenchmarkContext {
+/** A Synap server, and ways to measure it over its public API. Confined to the measuring thread. */
+public final class ApiBenchmarkContext {
     static final int SENDERS = 4;
 
     private static final Duration SLICE = Duration.ofMillis(150);
@@ -50,16 +45,25 @@ final class ApiBenchmarkContext {
 
     private final BenchmarkEnvironment stage;
     private final BenchServer server;
-    private final Path dataFolder;
     private final BenchHttpClient api;
-    private final SampleCollector samples = new SampleCollector();
-    private final Map<String, Supplier<BenchmarkMetric>> figures = new LinkedHashMap<>();
 
-    ApiBenchmarkContext(BenchmarkEnvironment stage, BenchServer server, Path dataFolder) {
+    /** Measures a server over its public API. */
+    public interface Script {
+        void run(ApiBenchmarkContext run) throws IOException, InterruptedException;
+    }
+
+    private ApiBenchmarkContext(BenchmarkEnvironment stage, BenchServer server) {
         this.stage = stage;
         this.server = server;
-        this.dataFolder = dataFolder;
         api = new BenchHttpClient(server.httpPort());
+    }
+
+    /** A row that starts Synap alone, with persistence, and runs the script. */
+    public static BenchmarkRow row(Script script) {
+        return stage -> {
+            stage.assumeStartable();
+            script.run(new ApiBenchmarkContext(stage, stage.startOurs(PersistenceMode.EVERYSEC)));
+        };
     }
 
     BenchmarkEnvironment stage() {
@@ -70,16 +74,12 @@ final class ApiBenchmarkContext {
         return server;
     }
 
-    Path dataFolder() {
-        return dataFolder;
-    }
-
     BenchHttpClient api() {
         return api;
     }
 
     int rounds() {
-        return stage.settings().rounds();
+        return stage.rounds();
     }
 
     /** This much work, or less in a quick run. */
@@ -93,16 +93,15 @@ final class ApiBenchmarkContext {
         return "/api/v1/projects/" + id;
     }
 
-    /** Adds a sample. More is better for a unit that ends in {@code /s}. The guard leaves out times, which vary much. */
+    /** Adds a sample. The guard leaves out times, which vary much. */
     void add(String id, String title, String unit, double value) {
-        MetricDirection better = unit.endsWith("/s") ? MetricDirection.HIGHER : MetricDirection.LOWER;
-        samples.add(server.name(), id, value);
-        figures.putIfAbsent(
-                id,
-                () -> unit.equals("ms")
-                        ? samples.ownUnguarded(id, title, unit, better)
-                        : samples.own(id, title, unit, better));
-        stage.say(String.format(Locale.ROOT, "%s: %,.2f %s", title, value, unit));
+        SampleCollector metric = stage.own(id, title, unit);
+        (unit.equals("ms") ? metric.unguarded() : metric).add(value);
+        stage.say("%s: %,.2f %s", title, value, unit);
+    }
+
+    CpuStopwatch stopwatch() throws IOException {
+        return new CpuStopwatch(server::cpuMicros);
     }
 
     /** Repeats a call for a moment in each round, and takes its median time. A first round is not counted. */
@@ -134,10 +133,6 @@ final class ApiBenchmarkContext {
         });
     }
 
-    CpuTimeSample usage() throws IOException {
-        return CpuTimeSample.now(server::cpuMicros);
-    }
-
     /** Sends the requests from 0 to {@code count} with {@link #SENDERS} threads. */
     void inParallel(int count, Numbered request) throws IOException, InterruptedException {
         AtomicInteger next = new AtomicInteger();
@@ -147,7 +142,7 @@ final class ApiBenchmarkContext {
             }
             return 0L;
         };
-        var _ = ClosedLoopGenerator.runAll(Collections.nCopies(SENDERS, sender));
+        var _ = LoadThreads.runAll(Collections.nCopies(SENDERS, sender));
     }
 
     /** Waits until a count is exactly this. It fails if the count goes beyond that, or stands still for a minute. */
@@ -168,9 +163,5 @@ final class ApiBenchmarkContext {
         if (!holds) {
             throw new MeasurementException(otherwise);
         }
-    }
-
-    List<BenchmarkMetric> figures() {
-        return figures.values().stream().map(Supplier::get).toList();
     }
 }

@@ -3,7 +3,8 @@ package io.synap.bench.row;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.load.LogLineGenerator;
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.system.CpuStopwatch;
+import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -13,8 +14,8 @@ import java.util.SplittableRandom;
 import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The scripts of the smaller {@link ApiBenchmark}s. Thread-safe, no state. */
-final class ApiBenchmarkScripts {
+/** The scripts of the smaller rows on an {@link ApiBenchmarkContext}. Thread-safe, no state. */
+public final class ApiBenchmarkScripts {
     private static final int FILE_LINES = 50_000;
     private static final int BATCH_RECORDS = 1_000;
     private static final int BATCHES = 300;
@@ -27,7 +28,7 @@ final class ApiBenchmarkScripts {
     private ApiBenchmarkScripts() {}
 
     /** The upload and the analysis of a file, and questions about the result. */
-    static void files(ApiBenchmarkContext run) throws IOException, InterruptedException {
+    public static void files(ApiBenchmarkContext run) throws IOException, InterruptedException {
         BenchHttpClient api = run.api();
         int lines = run.count(FILE_LINES);
         long now = System.currentTimeMillis();
@@ -89,14 +90,14 @@ final class ApiBenchmarkScripts {
     }
 
     /** Batches of requests until they are in their windows, and questions to the windows. */
-    static void requests(ApiBenchmarkContext run) throws IOException, InterruptedException {
+    public static void requests(ApiBenchmarkContext run) throws IOException, InterruptedException {
         String project = run.project("shop");
         String monitor = "/api/v1/monitor";
         String batch = batchOfRequests();
         int batches = run.count(BATCHES);
         long count = (long) batches * BATCH_RECORDS;
         for (int round = -1; round < run.rounds(); round++) {
-            CpuTimeSample before = run.usage();
+            CpuStopwatch watch = run.stopwatch();
             run.inParallel(batches, _ -> run.api().post(project + "/requests", batch));
             run.await(
                     "folded records",
@@ -105,11 +106,11 @@ final class ApiBenchmarkScripts {
                             .get(monitor + "/metrics/status?project=shop")
                             .at("/data/0/folded")
                             .asLong());
-            CpuTimeSample used = run.usage().since(before);
+            OperationCost cost = watch.per(count);
             if (round >= 0) {
                 String title = "batches of requests, until they are in windows";
-                run.add("logs.requests.throughput", title, "records/s", used.perSecond(count));
-                run.add("logs.requests.cpu", title, "µs CPU/record", used.serverMicrosEach(count));
+                run.add("logs.requests.throughput", title, "records/s", cost.perSecond());
+                run.add("logs.requests.cpu", title, "µs CPU/record", cost.serverMicros());
             }
         }
         run.timeGet("logs.requests.windows", "a page of windows", monitor + "/metrics?project=shop", "/data/99");
@@ -145,7 +146,7 @@ final class ApiBenchmarkScripts {
     }
 
     /** Jobs with a worker: each is on disk before it is answered. */
-    static void jobs(ApiBenchmarkContext run) throws IOException, InterruptedException {
+    public static void jobs(ApiBenchmarkContext run) throws IOException, InterruptedException {
         BenchHttpClient api = run.api();
         api.post("/api/v1/jobs", "{\"type\":\"mail\",\"handler\":\"worker\"}");
         String queue = "/api/v1/queues/" + BenchHttpClient.encoded("{logs}:jobs:mail");
@@ -159,9 +160,9 @@ final class ApiBenchmarkScripts {
         };
         int jobs = run.count(JOBS);
         for (int round = -1; round < run.rounds(); round++) {
-            CpuTimeSample before = run.usage();
+            CpuStopwatch watch = run.stopwatch();
             run.inParallel(jobs, publish);
-            double rate = run.usage().since(before).perSecond(jobs);
+            double rate = watch.per(jobs).perSecond();
             run.inParallel(jobs, work);
             if (round >= 0) {
                 run.add("logs.jobs.throughput", "jobs published by four clients", "jobs/s", rate);
@@ -175,7 +176,7 @@ final class ApiBenchmarkScripts {
     }
 
     /** Lists that grow with their content: patterns, projects, and the metrics of queues. */
-    static void lists(ApiBenchmarkContext run) throws IOException, InterruptedException {
+    public static void lists(ApiBenchmarkContext run) throws IOException, InterruptedException {
         BenchHttpClient api = run.api();
         int queues = run.count(QUEUES);
         run.inParallel(queues, number -> api.put("/api/v1/queues/queue-" + number, "{}"));
@@ -183,9 +184,9 @@ final class ApiBenchmarkScripts {
 
         int patterns = run.count(PATTERNS);
         String project = run.project("patterns");
-        CpuTimeSample before = run.usage();
+        CpuStopwatch watch = run.stopwatch();
         var _ = upload(run, project, unlikeLines(patterns));
-        double cpu = run.usage().since(before).serverMicrosEach(patterns);
+        double cpu = watch.per(patterns).serverMicros();
         long found = api.get(project + "/streaming/stats").path("patterns").asLong();
         ApiBenchmarkContext.require(
                 found > patterns / 2, patterns + " different lines have only " + found + " patterns");

@@ -1,179 +1,131 @@
 package io.synap.bench.row;
 
+import io.synap.bench.broker.BrokerClient;
+import io.synap.bench.broker.BrokerDestination;
 import io.synap.bench.broker.BrokerLoadGenerator;
-import io.synap.bench.broker.ConnectionPool;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkTarget;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 import org.HdrHistogram.Histogram;
 
 /** Queues or streams: throughput, latency of confirms, and the server's CPU time. Confined to the measuring thread. */
-final class BrokerThroughputBenchmark implements BenchmarkRow {
+public final class BrokerThroughputBenchmark implements BenchmarkRow {
     private static final double NANOS_PER_MILLI = 1e6;
-    private static final int FILL_CONNECTIONS = 4;
     /** The time that connections need to warm up. */
     private static final Duration LEAD = Duration.ofMillis(300);
+
     /**
-     * The parameters of a row.
+     * A load on a queue or a stream.
      *
-     * @param group the first part of the ids of its metrics
      * @param title the title of its metrics
      * @param item the unit that is counted, as in {@code msg/s}
      * @param preload how many messages exist at the start
      */
-    record Spec(
-            String group,
-            String name,
-            PersistenceMode persistence,
+    public record Spec(
             String title,
             String item,
+            PersistenceMode persistence,
             int publishers,
             int takers,
             int batch,
-            long preload) {}
+            long preload) {
+        public static final Spec QUEUE =
+                new Spec("publish, receive, ack", "msg", PersistenceMode.EVERYSEC, 8, 8, 32, 0);
+        public static final Spec SYNCED_PUBLISH =
+                new Spec("publish, always", "msg", PersistenceMode.ALWAYS, 50, 0, 1, 0);
+        public static final Spec APPEND =
+                new Spec("append, pipeline 16, everysec", "event", PersistenceMode.EVERYSEC, 8, 0, 16, 0);
+        public static final Spec READ =
+                new Spec("read, batches of 100", "event", PersistenceMode.EVERYSEC, 0, 8, 100, 200_000);
+        public static final Spec SET = new Spec("SET, one at a time", "op", PersistenceMode.EVERYSEC, 50, 0, 1, 0);
+    }
 
     private final Spec spec;
-    private final List<BenchmarkTarget> entrants;
-    private final SampleCollector samples = new SampleCollector();
     private final Map<String, Long> held = new HashMap<>();
-    private final Map<String, Double> generatorMicros = new HashMap<>();
+    private final String id;
+    private final List<BenchmarkTarget<BrokerClient>> targets;
+    private final GeneratorCosts generator = new GeneratorCosts();
 
-    BrokerThroughputBenchmark(Spec spec, List<BenchmarkTarget> entrants) {
+    /** @param id the start of the ids of its metrics, as {@code SUITE.ROW} */
+    public BrokerThroughputBenchmark(String id, Spec spec, List<BenchmarkTarget<BrokerClient>> targets) {
+        this.id = id;
         this.spec = spec;
-        this.entrants = entrants;
+        this.targets = targets;
     }
 
     @Override
-    public String name() {
-        return spec.name();
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        try (ServersUnderTest serversUnderTest =
-                stage.start(BenchmarkTarget.sources(entrants), spec.persistence(), UnaryOperator.identity())) {
-            List<BenchmarkTarget.Running> running = BenchmarkTarget.running(entrants, serversUnderTest);
-            Duration measured = stage.settings().steady();
-            for (BenchmarkTarget.Running one :
-                    stage.turns(0, running, each -> each.server().name())) {
-                one.client().create(one.server().port(), one.object(spec.name()));
-                preload(one);
-                stage.say("warming " + one.name());
-                var _ = flow(
-                        one, stage.warmUp(entrants.get(running.indexOf(one)).source()));
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        stage.startTargets(targets, spec.persistence());
+        for (BenchmarkTarget<BrokerClient> target : stage.targetTurns(0, targets)) {
+            BrokerDestination destination = destination(stage, target).create();
+            held.put(target.name(), spec.preload());
+            if (spec.preload() > 0) {
+                // In batches of the size that is read, because Kafka returns only whole batches.
+                destination.fill(spec.preload(), spec.batch());
+                destination.requireHeld(spec.preload());
             }
-            for (int round = 0; round < stage.settings().rounds(); round++) {
-                for (BenchmarkTarget.Running one :
-                        stage.turns(round, running, each -> each.server().name())) {
-                    keep(stage, one, flow(one, measured));
-                }
+            stage.say("warming %s", target.name());
+            var _ = flow(stage, target, stage.warmUp(target.source()));
+        }
+        for (int round = 0; round < stage.rounds(); round++) {
+            for (BenchmarkTarget<BrokerClient> target : stage.targetTurns(round, targets)) {
+                keep(stage, target.name(), flow(stage, target, stage.settings().steady()));
             }
         }
-        return new BenchmarkRowResult.Measured(name(), figures(), List.of(generatorNote()));
+        stage.note(
+                "%d publishers and %d takers; µs of the generator's CPU/%s: %s",
+                spec.publishers(), spec.takers(), spec.item(), generator.describe("%s %.2f", generator::least));
     }
 
-    private void preload(BenchmarkTarget.Running one) throws IOException, InterruptedException {
-        held.put(one.name(), spec.preload());
-        if (spec.preload() > 0) {
-            String object = one.object(spec.name());
-            int port = one.server().port();
-            // In batches of the size that is read, because Kafka returns only whole batches.
-            try (ConnectionPool connectionPool = ConnectionPool.of(
-                    FILL_CONNECTIONS,
-                    0,
-                    spec.batch(),
-                    () -> one.client().publisher(port, object),
-                    () -> one.client().taker(port, object, spec.batch()))) {
-                var _ = connectionPool.publish(spec.preload());
-            }
-            one.requireHeld(object, spec.preload());
-        }
+    private BrokerDestination destination(BenchmarkEnvironment stage, BenchmarkTarget<BrokerClient> target) {
+        String name = id.substring(id.indexOf('.') + 1) + '-' + target.id();
+        return new BrokerDestination(target.client(), stage.server(target).port(), name);
     }
 
-    private BrokerLoadGenerator.Outcome flow(BenchmarkTarget.Running one, Duration measured)
+    private BrokerLoadGenerator.Outcome flow(
+            BenchmarkEnvironment stage, BenchmarkTarget<BrokerClient> target, Duration measured)
             throws IOException, InterruptedException {
-        String object = one.object(spec.name());
-        int port = one.server().port();
+        BrokerDestination to = destination(stage, target);
         long backlogMax = 8L * spec.batch() * Math.max(spec.publishers(), spec.takers());
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(
                 spec.publishers(), spec.takers(), spec.batch(), backlogMax, LEAD, measured);
         BrokerLoadGenerator.Outcome outcome = new BrokerLoadGenerator(
                         plan,
-                        () -> one.client().publisher(port, object),
-                        () -> one.client().taker(port, object, spec.batch()),
-                        one.server()::cpuMicros)
+                        () -> to.client().publisher(to.port(), to.name()),
+                        () -> to.client().taker(to.port(), to.name(), spec.batch()),
+                        stage.server(target)::cpuMicros)
                 .run();
         // Events that are only read stay.
         long removed = spec.publishers() > 0 ? outcome.taken() : 0;
-        held.merge(one.name(), outcome.published() - removed, Long::sum);
-        one.requireHeld(object, held.getOrDefault(one.name(), 0L));
+        to.requireHeld(held.merge(target.name(), outcome.published() - removed, Long::sum));
         return outcome;
     }
 
-    private void keep(BenchmarkEnvironment stage, BenchmarkTarget.Running one, BrokerLoadGenerator.Outcome outcome) {
-        samples.add(one.name(), id("throughput"), outcome.perSecond());
-        samples.add(one.name(), id("cpu"), outcome.serverMicros());
-        generatorMicros.merge(one.name(), outcome.generatorMicros(), Math::min);
+    private void keep(BenchmarkEnvironment stage, String name, BrokerLoadGenerator.Outcome outcome) {
+        OperationCost cost = outcome.cost();
+        stage.versusPeers(id + ".throughput", spec.title(), spec.item() + "/s").add(name, cost.perSecond());
+        stage.versusPeers(id + ".cpu", spec.title(), "µs CPU/" + spec.item()).add(name, cost.serverMicros());
+        generator.add(name, cost.generatorMicros());
         Histogram confirms = outcome.confirmNanos();
         String confirmed = "";
         if (confirms.getTotalCount() > 0) {
+            String title = spec.batch() == 1 ? "confirm" : "confirm of " + spec.batch();
+            double p50 = confirms.getValueAtPercentile(50) / NANOS_PER_MILLI;
             double p99 = confirms.getValueAtPercentile(99) / NANOS_PER_MILLI;
+            stage.versusPeers(id + ".confirm.p50", title + ", p50", "ms").add(name, p50);
+            stage.versusPeers(id + ".confirm.p99", title + ", p99", "ms").add(name, p99);
             confirmed = String.format(Locale.ROOT, ", confirm p99 %.2f ms", p99);
-            samples.add(one.name(), id("confirm.p50"), confirms.getValueAtPercentile(50) / NANOS_PER_MILLI);
-            samples.add(one.name(), id("confirm.p99"), p99);
         }
-        stage.say(String.format(
-                Locale.ROOT,
+        stage.say(
                 "%-16s %,9.0f %s/s, %.2f µs CPU%s; generator %.2f µs CPU",
-                one.name(),
-                outcome.perSecond(),
-                spec.item(),
-                outcome.serverMicros(),
-                confirmed,
-                outcome.generatorMicros()));
-    }
-
-    private List<BenchmarkMetric> figures() {
-        List<String> peers = BenchmarkTarget.peers(entrants);
-        String confirm = spec.batch() == 1 ? "confirm" : "confirm of " + spec.batch();
-        List<BenchmarkMetric> figures = new ArrayList<>();
-        figures.addAll(
-                samples.beside(peers, id("throughput"), spec.title(), spec.item() + "/s", MetricDirection.HIGHER));
-        figures.addAll(samples.beside(peers, id("cpu"), spec.title(), "µs CPU/" + spec.item(), MetricDirection.LOWER));
-        if (spec.publishers() > 0) {
-            figures.addAll(samples.beside(peers, id("confirm.p50"), confirm + ", p50", "ms", MetricDirection.LOWER));
-            figures.addAll(samples.beside(peers, id("confirm.p99"), confirm + ", p99", "ms", MetricDirection.LOWER));
-        }
-        return figures;
-    }
-
-    private String generatorNote() {
-        List<String> parts = new ArrayList<>();
-        for (BenchmarkTarget benchmarkTarget : entrants) {
-            Double micros = generatorMicros.get(benchmarkTarget.name());
-            if (micros != null) {
-                parts.add(String.format(Locale.ROOT, "%s %.2f", benchmarkTarget.name(), micros));
-            }
-        }
-        return "%d publishers and %d takers; µs of the generator's CPU/%s: %s"
-                .formatted(spec.publishers(), spec.takers(), spec.item(), String.join(", ", parts));
-    }
-
-    private String id(String figure) {
-        return spec.group() + '.' + spec.name() + '.' + figure;
+                name, cost.perSecond(), spec.item(), cost.serverMicros(), confirmed, cost.generatorMicros());
     }
 }

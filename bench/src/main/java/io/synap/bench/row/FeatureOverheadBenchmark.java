@@ -4,16 +4,12 @@ import com.sun.net.httpserver.HttpServer;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.WrkRunner;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.CustomSynapLauncher;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapLauncher;
-import io.synap.bench.system.ExecutableFinder;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -21,19 +17,16 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.UnaryOperator;
 
 /**
  * The CPU time of GET on a server with a feature, beside a server without it. Confined to the measuring thread.
  *
  * @param programs what it needs; with {@code wrk} the load is HTTP, otherwise the Redis protocol in pipelines of 16
  */
-record FeatureOverheadBenchmark(String name, String title, List<String> programs, Feature feature)
+public record FeatureOverheadBenchmark(String name, String title, List<String> programs, Feature feature)
         implements BenchmarkRow {
     private static final String WRK = "wrk";
     private static final String REDIS_BENCHMARK = "redis-benchmark";
@@ -45,7 +38,7 @@ record FeatureOverheadBenchmark(String name, String title, List<String> programs
     /** Only every hundredth request is traced, so the JIT needs this long to compile the code that traces. */
     private static final Duration HTTP_WARM_UP = Duration.ofSeconds(45);
 
-    static final List<BenchmarkRow> ALL = List.of(
+    public static final List<FeatureOverheadBenchmark> ALL = List.of(
             new FeatureOverheadBenchmark(
                     "tls", "TLS", List.of(REDIS_BENCHMARK, "openssl"), FeatureOverheadBenchmark::tls),
             new FeatureOverheadBenchmark("auth", "a login", List.of(REDIS_BENCHMARK), FeatureOverheadBenchmark::auth),
@@ -120,41 +113,29 @@ record FeatureOverheadBenchmark(String name, String title, List<String> programs
     }
 
     @Override
-    public Optional<String> obstacle(BenchmarkEnvironment stage) {
-        return stage.ours() instanceof SynapLauncher
-                ? programs.stream()
-                        .filter(program -> !ExecutableFinder.installed(program))
-                        .map(program -> program + " is not installed")
-                        .findFirst()
-                : Optional.of("the server is already running");
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        SampleCollector samples = new SampleCollector();
-        String id = "features." + name + ".cpu";
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        stage.assumeStartable();
+        programs.forEach(stage::assumeInstalled);
+        String load = programs.contains(WRK) ? "HTTP GET, with " : "GET, pipeline 16, with ";
+        SampleCollector metric = stage.versusPeers("features." + name + ".cpu", load + title, "µs CPU/op");
         feature.with(stage, (settings, environment, clientOptions) -> {
             CustomSynapLauncher variant =
                     new CustomSynapLauncher(stage.children(), (SynapLauncher) stage.ours(), settings, environment);
-            try (ServersUnderTest both =
-                    stage.start(List.of(variant, stage.ours()), PersistenceMode.NONE, UnaryOperator.identity())) {
-                int first = stage.settings().quick() ? -1 : -WARM_ROUNDS;
-                for (int round = first; round < stage.settings().rounds(); round++) {
-                    for (BenchServer server : stage.turns(round, both.all())) {
-                        boolean with = server.equals(both.ours());
-                        double cpu = cpuMicros(stage, server, with ? clientOptions : List.of(), round == first);
-                        stage.say(String.format(
-                                Locale.ROOT, "%s %s: %.3f µs CPU", with ? "with" : "without", title, cpu));
-                        if (round >= 0) {
-                            samples.add(with ? SynapLauncher.NAME : PLAIN, id, cpu);
-                        }
+            List<BenchServer> both = stage.start(List.of(variant, stage.ours()), PersistenceMode.NONE);
+            int first = stage.settings().quick() ? -1 : -WARM_ROUNDS;
+            for (int round = first; round < stage.rounds(); round++) {
+                for (BenchServer server : stage.turns(round, both)) {
+                    boolean with = server.equals(both.getFirst());
+                    double cpu = cpuMicros(stage, server, with ? clientOptions : List.of(), round == first);
+                    stage.say("%s %s: %.3f µs CPU", with ? "with" : "without", title, cpu);
+                    if (round >= 0) {
+                        metric.add(with ? SynapLauncher.NAME : PLAIN, cpu);
                     }
                 }
             }
+            // A server sends its last spans when it stops.
+            stage.stopAll();
         });
-        String load = programs.contains(WRK) ? "HTTP GET, with " : "GET, pipeline 16, with ";
-        return new BenchmarkRowResult.Measured(
-                name, samples.beside(List.of(PLAIN), id, load + title, "µs CPU/op", MetricDirection.LOWER), List.of());
     }
 
     private double cpuMicros(BenchmarkEnvironment stage, BenchServer server, List<String> clientOptions, boolean empty)

@@ -6,14 +6,11 @@ import io.synap.bench.harness.BenchmarkSanityChecks;
 import io.synap.bench.harness.BenchmarkSnapshotTrigger;
 import io.synap.bench.harness.ReplicaUnderTest;
 import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.harness.WorkloadSettings;
 import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import java.io.IOException;
@@ -21,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The latency of a primary while a replica copies all of its data. Confined to the measuring thread. */
-final class FullSyncBenchmark implements BenchmarkRow {
+public final class FullSyncBenchmark implements BenchmarkRow {
     /** @param megabytes 0 if the replica has not shown the size */
     private record Copy(double megabytes, double transferSeconds, double seconds) {}
 
@@ -30,53 +27,41 @@ final class FullSyncBenchmark implements BenchmarkRow {
     private static final String COPYING = "master_sync_in_progress";
 
     @Override
-    public String name() {
-        return "sync";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        SampleCollector samples = new SampleCollector();
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         WorkloadSettings settings = stage.settings();
-        for (BenchServerProvider source : stage.turns(0, stage.sources(), BenchServerProvider::name)) {
-            try (ServersUnderTest started = ReplicaUnderTest.start(stage, List.of(source))) {
-                BenchServer primary = started.ours();
-                ClosedLoopGenerator.load(primary.port(), 0, settings.keys(), LOAD_CONNECTIONS);
-                OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
-                        primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());
-                // This warms up the server, and lets the disk finish writing the loaded data.
-                var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(settings.steady()));
-                BenchmarkSnapshotTrigger.awaitNextSecond(primary);
-                samples.add(source.name(), "replica.sync.snapshot", BenchmarkSnapshotTrigger.take(primary));
-                for (int round = 0; round < settings.rounds(); round++) {
-                    try (ReplicaUnderTest replica = new ReplicaUnderTest(stage, source)) {
-                        round(stage, primary, replica, plan, samples);
+        SampleCollector size =
+                stage.own("replica.sync.size", "size of the copy", "MB").unguarded();
+        SampleCollector snapshot = metric(stage, "snapshot", "snapshot taken in", "s");
+        SampleCollector transfer =
+                stage.own("replica.sync.transfer", "transfer", "MB/s").unguarded();
+        for (BenchServerProvider source : stage.sourceTurns(0)) {
+            BenchServer primary = ReplicaUnderTest.start(stage, List.of(source)).getFirst();
+            ClosedLoopGenerator.load(primary.port(), 0, settings.keys(), LOAD_CONNECTIONS);
+            OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
+                    primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());
+            // This warms up the server, and lets the disk finish writing the loaded data.
+            var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(settings.steady()));
+            BenchmarkSnapshotTrigger.awaitNextSecond(primary);
+            snapshot.add(source.name(), BenchmarkSnapshotTrigger.take(primary));
+            for (int round = 0; round < stage.rounds(); round++) {
+                try (ReplicaUnderTest replica = new ReplicaUnderTest(stage, source)) {
+                    Copy copy = round(stage, primary, replica, plan);
+                    if (copy.megabytes() > 0) {
+                        size.add(source.name(), copy.megabytes());
+                        transfer.add(source.name(), copy.megabytes() / copy.transferSeconds());
                     }
                 }
             }
+            stage.stopAll();
         }
-        return new BenchmarkRowResult.Measured(
-                name(),
-                samples.forEachPeer(List.of(
-                        samples.ownUnguarded("replica.sync.size", "size of the copy", "MB", MetricDirection.LOWER),
-                        samples.unguarded("replica.sync.snapshot", "snapshot taken in", "s", MetricDirection.LOWER),
-                        samples.ownUnguarded("replica.sync.transfer", "transfer", "MB/s", MetricDirection.HIGHER),
-                        samples.unguarded("replica.sync.seconds", "replica answers after", "s", MetricDirection.LOWER),
-                        samples.unguarded(
-                                "replica.sync.steady", "primary without a copy, p99", "ms", MetricDirection.LOWER),
-                        samples.unguarded(
-                                "replica.sync.during", "primary during the copy, p99", "ms", MetricDirection.LOWER),
-                        samples.unguarded(
-                                "replica.sync.stretch", "during / without, p99", "×", MetricDirection.LOWER))),
-                List.of());
     }
 
-    private static void round(
-            BenchmarkEnvironment stage,
-            BenchServer primary,
-            ReplicaUnderTest replica,
-            OpenLoopGenerator.Plan plan,
-            SampleCollector samples)
+    private static SampleCollector metric(BenchmarkEnvironment stage, String id, String title, String unit) {
+        return stage.versusRedis("replica.sync." + id, title, unit).unguarded();
+    }
+
+    private static Copy round(
+            BenchmarkEnvironment stage, BenchServer primary, ReplicaUnderTest replica, OpenLoopGenerator.Plan plan)
             throws IOException {
         double steady = p99(plan, MeasurementWindow.of(stage.settings().steady()));
         BackgroundTaskTimer<Copy> window = new BackgroundTaskTimer<>("copying", () -> copy(primary, replica));
@@ -84,15 +69,12 @@ final class FullSyncBenchmark implements BenchmarkRow {
         Copy copy = window.result();
         replica.awaitSameAs(primary);
         BenchmarkSanityChecks.requireLoaded(replica.server(), stage.settings().keys());
-        if (copy.megabytes() > 0) {
-            samples.add(primary.name(), "replica.sync.size", copy.megabytes());
-            samples.add(primary.name(), "replica.sync.transfer", copy.megabytes() / copy.transferSeconds());
-        }
-        samples.add(primary.name(), "replica.sync.seconds", copy.seconds());
-        samples.add(primary.name(), "replica.sync.steady", steady);
-        samples.add(primary.name(), "replica.sync.during", during);
-        samples.add(primary.name(), "replica.sync.stretch", during / steady);
-        stage.say("%s: p99 %.2f ms, %.2f ms during %s".formatted(primary.name(), steady, during, copy));
+        metric(stage, "seconds", "replica answers after", "s").add(primary.name(), copy.seconds());
+        metric(stage, "steady", "primary without a copy, p99", "ms").add(primary.name(), steady);
+        metric(stage, "during", "primary during the copy, p99", "ms").add(primary.name(), during);
+        metric(stage, "stretch", "during / without, p99", "×").add(primary.name(), during / steady);
+        stage.say("%s: p99 %.2f ms, %.2f ms during %s", primary.name(), steady, during, copy);
+        return copy;
     }
 
     private static double p99(OpenLoopGenerator.Plan plan, MeasurementWindow window) throws IOException {

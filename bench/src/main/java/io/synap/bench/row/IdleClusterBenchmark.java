@@ -2,12 +2,8 @@ package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.LineChartData;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.RestartableSynapNode;
@@ -28,7 +24,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
@@ -38,7 +33,7 @@ import java.util.stream.Collectors;
  * The overhead of an idle node: alone, and in a cluster of one, two and three shard groups of three. Each further group
  * adds the same to every node, so the first two clusters predict the third. Confined to the measuring thread.
  */
-final class IdleClusterBenchmark implements BenchmarkRow {
+public final class IdleClusterBenchmark implements BenchmarkRow {
     private static final int MEMBERS = 3;
     private static final int GROUPS = 3;
 
@@ -72,24 +67,14 @@ final class IdleClusterBenchmark implements BenchmarkRow {
         }
     }
 
-    private final SampleCollector samples = new SampleCollector();
     private final List<RestartableSynapNode> nodes = new ArrayList<>();
     private final Map<Integer, Map<Cost, Double>> byNodes = new TreeMap<>();
 
     @Override
-    public String name() {
-        return "nodes";
-    }
-
-    @Override
-    public Optional<String> obstacle(BenchmarkEnvironment stage) {
-        return ExecutableFinder.installed(TcpSocketStats.PROGRAM)
-                ? Optional.empty()
-                : Optional.of(TcpSocketStats.PROGRAM + " is not installed (package iproute2)");
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        stage.assume(
+                ExecutableFinder.installed(TcpSocketStats.PROGRAM),
+                TcpSocketStats.PROGRAM + " is not installed (package iproute2)");
         Path folder = stage.newFolder(stage.ours());
         try {
             var _ = start(stage, folder, "single", 1);
@@ -104,17 +89,27 @@ final class IdleClusterBenchmark implements BenchmarkRow {
             }
         } finally {
             nodes.forEach(RestartableSynapNode::close);
-            stage.children().delete(folder);
         }
-        List<BenchmarkMetric> figures = new ArrayList<>();
-        List<LineChartData> curves = new ArrayList<>();
+        int measured = GROUPS * MEMBERS;
+        int many = MANY_GROUPS * MEMBERS;
         for (Cost cost : Cost.values()) {
-            figures.addAll(figures(cost));
-            curves.add(curve(cost));
+            for (int count : byNodes.keySet()) {
+                add(stage, cost, "" + count, count == 1 ? "single server" : count + " nodes", at(cost, count));
+            }
+            add(stage, cost, measured + ".predicted", measured + " nodes, predicted", line(cost, 2, GROUPS));
+            add(stage, cost, many + ".predicted", many + " nodes, predicted", line(cost, GROUPS, MANY_GROUPS));
+            stage.curve(curve(cost));
         }
-        String note = "a prediction is the line through the figures of 3 and 6 nodes; that for " + MANY_GROUPS * MEMBERS
-                + " nodes is the line through 3 and 9";
-        return new BenchmarkRowResult.Measured(name(), figures, List.of(note), curves);
+        stage.note(
+                "a prediction is the line through the figures of 3 and 6 nodes; that for %d nodes is the line"
+                        + " through 3 and 9",
+                many);
+    }
+
+    private static void add(BenchmarkEnvironment stage, Cost cost, String id, String title, double value) {
+        stage.own(cost.id() + "." + id, cost.title + ", " + title, cost.unit)
+                .unguarded()
+                .add(value);
     }
 
     private List<RestartableSynapNode> start(BenchmarkEnvironment stage, Path folder, String prefix, int count)
@@ -175,7 +170,7 @@ final class IdleClusterBenchmark implements BenchmarkRow {
         long sent = TcpSocketStats.of(stage.children(), pids).sentBytes() - after.sentBytes();
         costs.put(Cost.PUBLISH, Math.max(0, sent - bytesPerNano * (System.nanoTime() - endNanos)) / MESSAGES);
         byNodes.put(nodes.size(), costs);
-        stage.say(nodes.size() + " measured");
+        stage.say("%d measured", nodes.size());
     }
 
     /** Nobody subscribes. The connection is closed before the count, so that its replies are not counted. */
@@ -190,18 +185,6 @@ final class IdleClusterBenchmark implements BenchmarkRow {
         Thread.sleep(FORWARDING);
     }
 
-    private List<BenchmarkMetric> figures(Cost cost) {
-        List<BenchmarkMetric> figures = new ArrayList<>();
-        for (int count : byNodes.keySet()) {
-            figures.add(figure(cost, "" + count, count == 1 ? "single server" : count + " nodes", at(cost, count)));
-        }
-        int measured = GROUPS * MEMBERS;
-        int many = MANY_GROUPS * MEMBERS;
-        figures.add(figure(cost, measured + ".predicted", measured + " nodes, predicted", line(cost, 2, GROUPS)));
-        figures.add(figure(cost, many + ".predicted", many + " nodes, predicted", line(cost, GROUPS, MANY_GROUPS)));
-        return figures;
-    }
-
     /** The cost with some groups, on the line through the costs with one and with the known number of groups. */
     private double line(Cost cost, int knownGroups, int groups) {
         double one = at(cost, MEMBERS);
@@ -210,11 +193,6 @@ final class IdleClusterBenchmark implements BenchmarkRow {
 
     private double at(Cost cost, int count) {
         return Objects.requireNonNull(Objects.requireNonNull(byNodes.get(count)).get(cost));
-    }
-
-    private BenchmarkMetric figure(Cost cost, String id, String title, double value) {
-        samples.add(SynapLauncher.NAME, cost.id() + "." + id, value);
-        return samples.ownUnguarded(cost.id() + "." + id, cost.title + ", " + title, cost.unit, MetricDirection.LOWER);
     }
 
     private LineChartData curve(Cost cost) {

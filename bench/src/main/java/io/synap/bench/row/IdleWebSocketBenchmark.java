@@ -2,22 +2,15 @@ package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
-import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.ProcFile;
-import io.synap.bench.websocket.IdleWebSockets;
+import io.synap.bench.websocket.WebSocketEventLoop;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
-import java.util.Locale;
 
 /** The memory that an idle WebSocket uses at the server. Confined to the measuring thread. */
-final class IdleWebSocketBenchmark implements BenchmarkRow {
+public final class IdleWebSocketBenchmark implements BenchmarkRow {
     private static final int SOCKETS = 20_000;
     private static final int QUICK_SOCKETS = 2_000;
     /** These are opened and closed first, so that memory which the server needs only once is not counted. */
@@ -46,62 +39,36 @@ final class IdleWebSocketBenchmark implements BenchmarkRow {
         }
     }
 
-    private final SampleCollector samples = new SampleCollector();
-
     @Override
-    public String name() {
-        return "idle-20000";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         boolean quick = stage.settings().quick();
         Duration settling = quick ? QUICK_SETTLING : SETTLING;
         int wanted = quick ? QUICK_SOCKETS : SOCKETS;
         int count = (int) Math.min(wanted, ProcFile.openFilesMax() - OTHER_FILES);
-        String note;
-        try (ServersUnderTest serversUnderTest = stage.start(
-                List.of(stage.ours()),
-                PersistenceMode.NONE,
-                options -> options.withSettings("http.connections_max=" + 2 * SOCKETS))) {
-            BenchServer server = serversUnderTest.ours();
-            try (IdleWebSockets first = new IdleWebSockets(server.httpPort())) {
-                first.connect(WARM_SOCKETS, PATH);
-            }
-            Memory before = Memory.of(server);
-            try (IdleWebSockets idle = new IdleWebSockets(server.httpPort())) {
-                idle.connect(count, PATH);
-                Memory connected = Memory.of(server).growthEach(before, count);
-                stage.say(String.format(Locale.ROOT, "%,d connected: %,.0f B each", count, connected.resident()));
-                idle.pass(settling);
-                Memory settled = Memory.of(server).growthEach(before, count);
-                stage.say(String.format(Locale.ROOT, "settled: %,.0f B each", settled.resident()));
-                samples.add(SynapLauncher.NAME, id("connected"), connected.resident());
-                samples.add(SynapLauncher.NAME, id("settled"), settled.resident());
-                note = String.format(
-                        Locale.ROOT,
-                        "%,d WebSockets%s, %,d pings answered; growth that /metrics shows: heap %,.0f B each (with"
-                                + " garbage), direct memory %,.0f B each",
-                        count,
-                        count < wanted ? " (limited by `ulimit -n`)" : "",
-                        idle.pings(),
-                        settled.heap(),
-                        settled.direct());
-            }
+        BenchServer server = stage.startOurs(PersistenceMode.NONE, "http.connections_max=" + 2 * SOCKETS);
+        try (WebSocketEventLoop first = new WebSocketEventLoop(server.httpPort())) {
+            first.openIdle(WARM_SOCKETS, PATH);
         }
-        return new BenchmarkRowResult.Measured(
-                name(),
-                List.of(
-                        samples.own(id("connected"), "idle WebSocket, just connected", "B each", MetricDirection.LOWER),
-                        samples.own(
-                                id("settled"),
-                                "idle WebSocket, " + settling.toSeconds() + " s later",
-                                "B each",
-                                MetricDirection.LOWER)),
-                List.of(note));
-    }
-
-    private String id(String figure) {
-        return "ws." + name() + '.' + figure;
+        Memory before = Memory.of(server);
+        try (WebSocketEventLoop idle = new WebSocketEventLoop(server.httpPort())) {
+            idle.openIdle(count, PATH);
+            Memory connected = Memory.of(server).growthEach(before, count);
+            stage.say("%,d connected: %,.0f B each", count, connected.resident());
+            idle.pass(settling);
+            Memory settled = Memory.of(server).growthEach(before, count);
+            stage.say("settled: %,.0f B each", settled.resident());
+            stage.own("ws.idle-20000.connected", "idle WebSocket, just connected", "B each")
+                    .add(connected.resident());
+            stage.own("ws.idle-20000.settled", "idle WebSocket, " + settling.toSeconds() + " s later", "B each")
+                    .add(settled.resident());
+            stage.note(
+                    "%,d WebSockets%s, %,d pings answered; growth that /metrics shows: heap %,.0f B each (with"
+                            + " garbage), direct memory %,.0f B each",
+                    count,
+                    count < wanted ? " (limited by `ulimit -n`)" : "",
+                    idle.pings(),
+                    settled.heap(),
+                    settled.direct());
+        }
     }
 }

@@ -4,63 +4,48 @@ import io.synap.bench.gclog.GcLog;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.ClosedLoopGenerator;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
-import io.synap.bench.server.SynapLauncher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 
 /** Memory with many keys, and the garbage collector's pauses under a mixed load. Confined to the measuring thread. */
-final class KeyMemoryBenchmark implements BenchmarkRow {
+public final class KeyMemoryBenchmark implements BenchmarkRow {
     private static final int LOAD_CONNECTIONS = 4;
     private static final int MIXED_CONNECTIONS = 8;
     private static final double MIB = 1 << 20;
 
     @Override
-    public String name() {
-        return "memory";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        SampleCollector samples = new SampleCollector();
-        List<String> notes = new ArrayList<>();
-        Path logFolder = stage.children().temporaryFolder("synap-bench-log-");
-
-        try (ServersUnderTest serversUnderTest =
-                stage.start(stage.sources(), PersistenceMode.NONE, options -> logged(options, logFolder))) {
-            Path log = logFolder.resolve(serversUnderTest.ours().pid() + ".log");
-            for (BenchServer server : stage.turns(0, serversUnderTest.all())) {
-                load(stage, server, samples);
-            }
-            int linesBefore = lines(log).size();
-            mixed(stage, serversUnderTest.ours(), samples);
-            List<String> during = lines(log);
-            for (BenchServer server : stage.turns(
-                    0, serversUnderTest.all().subList(1, serversUnderTest.all().size()))) {
-                mixed(stage, server, samples);
-            }
-            // The last lines of the log are written when the server stops.
-            serversUnderTest.ours().close();
-            pauses(GcLog.parse(during.subList(linesBefore, during.size())), log, samples, notes);
-            heap(GcLog.parse(lines(log)), samples);
-        } finally {
-            stage.children().delete(logFolder);
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        Path logFolder = stage.newFolder(stage.ours());
+        List<BenchServer> servers =
+                stage.start(stage.sources(), PersistenceMode.NONE, options -> logged(options, logFolder));
+        BenchServer ours = servers.getFirst();
+        Path log = logFolder.resolve(ours.pid() + ".log");
+        for (BenchServer server : stage.turns(0, servers)) {
+            load(stage, server);
         }
-        return new BenchmarkRowResult.Measured(name(), figures(stage, samples), notes);
+        int linesBefore = lines(log).size();
+        mixed(stage, ours);
+        List<String> during = lines(log);
+        for (BenchServer server : stage.turns(0, servers.subList(1, servers.size()))) {
+            mixed(stage, server);
+        }
+        // The last lines of the log are written when the server stops.
+        ours.close();
+        if (Files.exists(log)) {
+            heap(stage, GcLog.parse(lines(log)));
+            pauses(stage, GcLog.parse(during.subList(linesBefore, during.size())));
+        } else {
+            stage.note("no GC log: the server was not started by this benchmark, or ignores SYNAP_JAVA_OPTS");
+        }
     }
 
     /** Otherwise the JVM would rotate the log at 20 MB. */
@@ -73,20 +58,19 @@ final class KeyMemoryBenchmark implements BenchmarkRow {
         return Files.exists(log) ? Files.readAllLines(log) : List.of();
     }
 
-    private static void load(BenchmarkEnvironment stage, BenchServer server, SampleCollector samples)
-            throws IOException, InterruptedException {
+    private static void load(BenchmarkEnvironment stage, BenchServer server) throws IOException, InterruptedException {
         long keys = stage.settings().keys();
         BenchmarkSanityChecks.requireEmpty(server);
         long start = System.nanoTime();
         ClosedLoopGenerator.load(server.port(), 0, keys, LOAD_CONNECTIONS);
         double seconds = (System.nanoTime() - start) / 1e9;
         BenchmarkSanityChecks.requireLoaded(server, keys);
-        samples.add(server.name(), "memory.resident", server.residentKib() / 1024.0);
-        stage.say(String.format(Locale.ROOT, "%-5s loaded %,d keys in %.1f s", server.name(), keys, seconds));
+        stage.versusRedis("memory.resident", String.format(Locale.ROOT, "resident, %,d keys", keys), "MiB")
+                .add(server.name(), server.residentKib() / 1024.0);
+        stage.say("%-5s loaded %,d keys in %.1f s", server.name(), keys, seconds);
     }
 
-    private static void mixed(BenchmarkEnvironment stage, BenchServer server, SampleCollector samples)
-            throws IOException, InterruptedException {
+    private static void mixed(BenchmarkEnvironment stage, BenchServer server) throws IOException, InterruptedException {
         long start = System.nanoTime();
         long done = ClosedLoopGenerator.mixed(
                 server.port(),
@@ -95,58 +79,35 @@ final class KeyMemoryBenchmark implements BenchmarkRow {
                 stage.settings().mixedLoad());
         double rate = done / ((System.nanoTime() - start) / 1e9);
         BenchmarkSanityChecks.requireLoaded(server, stage.settings().keys());
-        samples.add(server.name(), "memory.mixed", rate);
-        samples.add(server.name(), "memory.resident.after", server.residentKib() / 1024.0);
-        stage.say(String.format(Locale.ROOT, "%-5s mixed load: %,.0f op/s", server.name(), rate));
+        stage.versusRedis("memory.resident.after", "resident after the mixed load", "MiB")
+                .add(server.name(), server.residentKib() / 1024.0);
+        stage.versusRedis("memory.mixed", "mixed load, pipeline 16", "op/s").add(server.name(), rate);
+        stage.say("%-5s mixed load: %,.0f op/s", server.name(), rate);
     }
 
-    private void pauses(GcLog during, Path log, SampleCollector samples, List<String> notes) {
-        if (!Files.exists(log)) {
-            notes.add("no GC log: the server was not started by this benchmark, or ignores SYNAP_JAVA_OPTS");
-            return;
-        }
-        SampleSeries pauses = new SampleSeries(during.pauses());
-        SampleSeries safepoints = new SampleSeries(during.safepoints());
-        // Without pauses the longest pause is 0.
-        own(samples, "memory.pause.p99", pauses.quantile(0.99).orElse(0));
-        own(samples, "memory.pause.p999", pauses.quantile(0.999).orElse(0));
-        own(samples, "memory.pause.max", pauses.quantile(1).orElse(0));
-        own(samples, "memory.safepoint.max", safepoints.quantile(1).orElse(0));
-        notes.add("%d GC pauses and %d safepoints in the mixed load"
-                .formatted(pauses.samples().size(), safepoints.samples().size()));
+    private static void pauses(BenchmarkEnvironment stage, GcLog during) {
+        pause(stage, "memory.pause.p99", "GC pause p99", during.pauses(), 0.99);
+        pause(stage, "memory.pause.p999", "GC pause p99.9", during.pauses(), 0.999);
+        pause(stage, "memory.pause.max", "GC pause max", during.pauses(), 1);
+        pause(stage, "memory.safepoint.max", "safepoint max", during.safepoints(), 1);
+        stage.note(
+                "%d GC pauses and %d safepoints in the mixed load",
+                during.pauses().size(), during.safepoints().size());
     }
 
-    private static void heap(GcLog whole, SampleCollector samples) {
-        mebibytes(samples, "memory.heap.used", whole.usedBytes());
-        mebibytes(samples, "memory.heap.committed", whole.committedBytes());
-        mebibytes(samples, "memory.heap.max", whole.maxBytes());
+    /** Without pauses the longest pause is 0. */
+    private static void pause(BenchmarkEnvironment stage, String id, String title, List<Double> all, double quantile) {
+        double millis = new SampleSeries(all).quantile(quantile).orElse(0);
+        stage.versusRedis(id, title, "ms").unguarded().add(millis);
     }
 
-    private static void mebibytes(SampleCollector samples, String id, OptionalLong bytes) {
-        if (bytes.isPresent()) {
-            own(samples, id, bytes.getAsLong() / MIB);
-        }
+    private static void heap(BenchmarkEnvironment stage, GcLog whole) {
+        mebibytes(stage, "memory.heap.used", "heap used after the last GC", whole.usedBytes());
+        mebibytes(stage, "memory.heap.committed", "heap committed", whole.committedBytes());
+        mebibytes(stage, "memory.heap.max", "heap max", whole.maxBytes());
     }
 
-    private static void own(SampleCollector samples, String id, double value) {
-        samples.add(SynapLauncher.NAME, id, value);
-    }
-
-    private static List<BenchmarkMetric> figures(BenchmarkEnvironment stage, SampleCollector samples) {
-        String keys = String.format(Locale.ROOT, "%,d keys", stage.settings().keys());
-        List<BenchmarkMetric> all = List.of(
-                samples.figure("memory.resident", "resident, " + keys, "MiB", MetricDirection.LOWER),
-                samples.figure("memory.resident.after", "resident after the mixed load", "MiB", MetricDirection.LOWER),
-                samples.figure("memory.mixed", "mixed load, pipeline 16", "op/s", MetricDirection.HIGHER),
-                samples.unguarded("memory.heap.used", "heap used after the last GC", "MiB", MetricDirection.LOWER),
-                samples.unguarded("memory.heap.committed", "heap committed", "MiB", MetricDirection.LOWER),
-                samples.unguarded("memory.heap.max", "heap max", "MiB", MetricDirection.LOWER),
-                samples.unguarded("memory.pause.p99", "GC pause p99", "ms", MetricDirection.LOWER),
-                samples.unguarded("memory.pause.p999", "GC pause p99.9", "ms", MetricDirection.LOWER),
-                samples.unguarded("memory.pause.max", "GC pause max", "ms", MetricDirection.LOWER),
-                samples.unguarded("memory.safepoint.max", "safepoint max", "ms", MetricDirection.LOWER));
-        return samples.forEachPeer(all.stream()
-                .filter(figure -> !figure.ours().samples().isEmpty())
-                .toList());
+    private static void mebibytes(BenchmarkEnvironment stage, String id, String title, OptionalLong bytes) {
+        bytes.ifPresent(known -> stage.versusRedis(id, title, "MiB").unguarded().add(known / MIB));
     }
 }

@@ -4,15 +4,11 @@ import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
 import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.ClosedLoopGenerator;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.LineChartData;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.PersistenceMode;
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.system.CpuStopwatch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +20,7 @@ import java.util.stream.LongStream;
  * Memory for each key, and CPU time for each GET and SET, while one load grows from 10,000 keys by factors of ten.
  * Confined to the measuring thread.
  */
-final class KeyspaceGrowthBenchmark implements BenchmarkRow {
+public final class KeyspaceGrowthBenchmark implements BenchmarkRow {
     private static final long KEYS_MIN = 10_000;
     private static final long KEYS_MAX = 10_000_000;
     private static final int LOAD_CONNECTIONS = 2;
@@ -33,8 +29,9 @@ final class KeyspaceGrowthBenchmark implements BenchmarkRow {
     private static final Duration WARM_UP = Duration.ofSeconds(3);
 
     private record Measure(String id, String title, String unit, boolean logarithmic) {
-        String at(long keys) {
-            return "growth." + keys + "." + id;
+        SampleCollector at(BenchmarkEnvironment stage, long keys) {
+            String shown = String.format(Locale.ROOT, "%s, %,d keys", title, keys);
+            return stage.versusRedis("growth." + keys + "." + id, shown, unit).unguarded();
         }
     }
 
@@ -43,36 +40,50 @@ final class KeyspaceGrowthBenchmark implements BenchmarkRow {
     private static final Measure SET = new Measure("set-cpu", "SET, pipeline 16", "µs CPU/op", false);
 
     @Override
-    public String name() {
-        return "growth";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         List<Long> sizes = LongStream.iterate(
                         KEYS_MIN, keys -> keys <= stage.settings().count(KEYS_MAX), keys -> keys * 10)
                 .boxed()
                 .toList();
-        SampleCollector samples = new SampleCollector();
-        try (ServersUnderTest serversUnderTest = stage.start(PersistenceMode.NONE)) {
-            List<BenchServer> servers = serversUnderTest.all();
-            long loaded = 0;
-            for (long keys : sizes) {
-                for (BenchServer server : stage.turns(0, servers)) {
-                    grow(server, loaded, keys);
-                    samples.add(server.name(), MEMORY.at(keys), server.residentKib() * 1024.0 / keys);
-                    stage.say(String.format(Locale.ROOT, "%-6s has %,d keys", server.name(), keys));
-                }
-                loaded = keys;
-                for (int round = 0; round < stage.settings().rounds(); round++) {
-                    for (BenchServer server : stage.turns(round, servers)) {
-                        samples.add(server.name(), GET.at(keys), cpuMicros(server, keys, 0));
-                        samples.add(server.name(), SET.at(keys), cpuMicros(server, keys, 100));
-                    }
+        List<Measure> measures = List.of(MEMORY, GET, SET);
+        // The table is ordered by measure, and then by size.
+        measures.forEach(measure -> sizes.forEach(keys -> measure.at(stage, keys)));
+        List<BenchServer> servers = stage.start(PersistenceMode.NONE);
+        long loaded = 0;
+        for (long keys : sizes) {
+            for (BenchServer server : stage.turns(0, servers)) {
+                grow(server, loaded, keys);
+                MEMORY.at(stage, keys).add(server.name(), server.residentKib() * 1024.0 / keys);
+                stage.say("%-6s has %,d keys", server.name(), keys);
+            }
+            loaded = keys;
+            for (int round = 0; round < stage.rounds(); round++) {
+                for (BenchServer server : stage.turns(round, servers)) {
+                    GET.at(stage, keys).add(server.name(), cpuMicros(server, keys, 0));
+                    SET.at(stage, keys).add(server.name(), cpuMicros(server, keys, 100));
                 }
             }
-            return result(samples, servers, sizes);
         }
+        measures.forEach(measure -> addCurve(stage, measure, servers, sizes));
+        stage.note("memory is that of the whole process, so with few keys it is mostly the program's own");
+    }
+
+    private static void addCurve(
+            BenchmarkEnvironment stage, Measure measure, List<BenchServer> servers, List<Long> sizes) {
+        List<LineChartData.Line> lines = new ArrayList<>();
+        for (BenchServer server : servers) {
+            List<LineChartData.Point> points = sizes.stream()
+                    .map(keys -> new LineChartData.Point(
+                            (double) keys, measure.at(stage, keys).median(server.name())))
+                    .toList();
+            lines.add(new LineChartData.Line(server.name(), points));
+        }
+        stage.curve(new LineChartData(
+                "growth." + measure.id(),
+                "As the data grows: " + measure.title(),
+                new LineChartData.Axis("stored", "keys", true),
+                new LineChartData.Axis(measure.title(), measure.unit(), measure.logarithmic()),
+                lines));
     }
 
     private static void grow(BenchServer server, long from, long to) throws IOException, InterruptedException {
@@ -88,38 +99,8 @@ final class KeyspaceGrowthBenchmark implements BenchmarkRow {
 
     private static double cpuMicros(BenchServer server, long keys, int setPercent)
             throws IOException, InterruptedException {
-        CpuTimeSample before = CpuTimeSample.now(server::cpuMicros);
+        CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
         long done = ClosedLoopGenerator.mixed(server.port(), keys, CONNECTIONS, SLICE, setPercent);
-        return CpuTimeSample.now(server::cpuMicros).since(before).serverMicrosEach(done);
-    }
-
-    private BenchmarkRowResult.Measured result(SampleCollector samples, List<BenchServer> servers, List<Long> sizes) {
-        List<BenchmarkMetric> figures = new ArrayList<>();
-        List<LineChartData> curves = new ArrayList<>();
-        for (Measure measure : List.of(MEMORY, GET, SET)) {
-            for (long keys : sizes) {
-                String title = String.format(Locale.ROOT, "%s, %,d keys", measure.title(), keys);
-                figures.add(samples.unguarded(measure.at(keys), title, measure.unit(), MetricDirection.LOWER));
-            }
-            List<LineChartData.Line> lines = servers.stream()
-                    .map(server -> new LineChartData.Line(
-                            server.name(),
-                            sizes.stream()
-                                    .map(keys -> new LineChartData.Point(
-                                            (double) keys, samples.median(server.name(), measure.at(keys))))
-                                    .toList()))
-                    .toList();
-            curves.add(new LineChartData(
-                    "growth." + measure.id(),
-                    "As the data grows: " + measure.title(),
-                    new LineChartData.Axis("stored", "keys", true),
-                    new LineChartData.Axis(measure.title(), measure.unit(), measure.logarithmic()),
-                    lines));
-        }
-        return new BenchmarkRowResult.Measured(
-                name(),
-                samples.forEachPeer(figures),
-                List.of("memory is that of the whole process, so with few keys it is mostly the program's own"),
-                curves);
+        return watch.per(done).serverMicros();
     }
 }

@@ -2,18 +2,13 @@ package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.LoadProtocol;
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
-import io.synap.bench.load.OpenLoopProtocol;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.LineChartData;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
@@ -25,20 +20,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.UnaryOperator;
 import org.HdrHistogram.Histogram;
 
 /**
  * Latency against throughput: an open loop at rising rates, up to saturation. The servers take turns at each rate.
  * Confined to the measuring thread.
  */
-final class LatencyBenchmark implements BenchmarkRow {
-    static final LatencyBenchmark KEYS = new LatencyBenchmark("latency", "GET and SET", OpenLoopProtocol.KEYS, 25_000);
-    static final LatencyBenchmark STREAMS =
-            new LatencyBenchmark("stream.latency", "XADD, everysec", OpenLoopProtocol.STREAMS, 25_000);
-    static final LatencyBenchmark HTTP =
-            new LatencyBenchmark("http.latency", "HTTP GET and PUT", OpenLoopProtocol.HTTP, 10_000);
-
+public record LatencyBenchmark(String id, String title, LoadProtocol traffic, double firstRate)
+        implements BenchmarkRow {
     private static final int CONNECTIONS = 16;
     private static final int KEY_COUNT = 100_000;
     private static final int STREAM_COUNT = 8;
@@ -71,67 +60,46 @@ final class LatencyBenchmark implements BenchmarkRow {
         }
     }
 
-    private final String id;
-    private final String title;
-    private final OpenLoopProtocol traffic;
-    private final double firstRate;
-
-    private LatencyBenchmark(String id, String title, OpenLoopProtocol traffic, double firstRate) {
-        this.id = id;
-        this.title = title;
-        this.traffic = traffic;
-        this.firstRate = firstRate;
-    }
-
     @Override
-    public String name() {
-        return "latency";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        List<BenchServerProvider> sources = switch (traffic) {
-            case KEYS, STREAMS -> stage.sources();
-            case HTTP -> List.of(stage.ours());
-        };
-        PersistenceMode persistence =
-                traffic == OpenLoopProtocol.STREAMS ? PersistenceMode.EVERYSEC : PersistenceMode.NONE;
-        SampleCollector samples = new SampleCollector();
-        try (ServersUnderTest serversUnderTest = stage.start(sources, persistence, UnaryOperator.identity())) {
-            List<Side> sides = serversUnderTest.all().stream()
-                    .map(server -> new Side(server, new TreeMap<>(), new ArrayList<>()))
-                    .toList();
-            for (Side side : stage.turns(0, sides, Side::name)) {
-                if (traffic != OpenLoopProtocol.STREAMS) {
-                    ClosedLoopGenerator.load(side.server().port(), 0, KEY_COUNT, 1);
-                }
-                Duration warmUp = stage.warmUp(sources.get(sides.indexOf(side)));
-                var _ = run(side.server(), firstRate * 4, warmUp);
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        List<BenchServerProvider> sources = traffic == LoadProtocol.HTTP ? List.of(stage.ours()) : stage.sources();
+        PersistenceMode persistence = traffic == LoadProtocol.STREAMS ? PersistenceMode.EVERYSEC : PersistenceMode.NONE;
+        List<Side> sides = stage.start(sources, persistence).stream()
+                .map(server -> new Side(server, new TreeMap<>(), new ArrayList<>()))
+                .toList();
+        for (Side side : stage.turns(0, sides, Side::name)) {
+            if (traffic != LoadProtocol.STREAMS) {
+                ClosedLoopGenerator.load(side.server().port(), 0, KEY_COUNT, 1);
             }
-            for (int round = 0; round < stage.settings().rounds(); round++) {
-                climb(stage, sides, samples);
-            }
-            return new BenchmarkRowResult.Measured(name(), figures(samples), notes(sides), curves(sides));
+            Duration warmUp = stage.warmUp(sources.get(sides.indexOf(side)));
+            var _ = run(side.server(), firstRate * 4, warmUp);
         }
+        for (int round = 0; round < stage.rounds(); round++) {
+            climb(stage, sides);
+        }
+        sides.forEach(side -> stage.note("%s: %s", side.name(), limit(side.climbs())));
+        PERCENTILES.forEach(each -> stage.curve(curve(each, sides)));
     }
 
-    private void climb(BenchmarkEnvironment stage, List<Side> sides, SampleCollector samples) throws IOException {
+    private void climb(BenchmarkEnvironment stage, List<Side> sides) throws IOException {
         sides.forEach(side -> side.climbs().add(new MaxRateSearch(firstRate)));
         List<Side> climbing = sides;
         for (int turn = 0; !climbing.isEmpty(); turn++) {
             for (Side side : stage.turns(turn, climbing, Side::name)) {
-                step(stage, side, samples);
+                step(stage, side);
             }
             climbing = sides.stream()
                     .filter(side -> !side.climbs().getLast().ended())
                     .toList();
         }
         for (Side side : sides) {
-            samples.add(side.name(), id + ".sustained", side.climbs().getLast().sustained());
+            stage.versusRedis(id + ".sustained", title + ", highest sustained rate", "op/s")
+                    .unguarded()
+                    .add(side.name(), side.climbs().getLast().sustained());
         }
     }
 
-    private void step(BenchmarkEnvironment stage, Side side, SampleCollector samples) throws IOException {
+    private void step(BenchmarkEnvironment stage, Side side) throws IOException {
         MaxRateSearch rateSearch = side.climbs().getLast();
         double rate = rateSearch.rate();
         OpenLoopGenerator.Outcome outcome = run(side.server(), rate, slice(rate));
@@ -142,17 +110,19 @@ final class LatencyBenchmark implements BenchmarkRow {
             step.answeredPerSecond().add(outcome.answeredPerSecond());
         }
         if (rate == firstRate) {
-            PERCENTILES.forEach(each -> samples.add(side.name(), id + "." + each.id(), each.millis(nanos)));
+            for (Percentile each : PERCENTILES) {
+                String shown = String.format(Locale.ROOT, "%s at %,.0f/s, %s", title, firstRate, each.title());
+                stage.versusRedis(id + "." + each.id(), shown, "ms").unguarded().add(side.name(), each.millis(nanos));
+            }
         }
         rateSearch.record(outcome);
-        stage.say(String.format(
-                Locale.ROOT,
+        stage.say(
                 "%-6s %,9.0f/s: p50 %.2f ms, p99 %.2f ms; the generator is %.2f ms late",
                 side.name(),
                 rate,
                 nanos.getValueAtPercentile(50) / 1e6,
                 nanos.getValueAtPercentile(99) / 1e6,
-                outcome.latenessNanos().getValueAtPercentile(50) / 1e6));
+                outcome.latenessNanos().getValueAtPercentile(50) / 1e6);
     }
 
     private static Duration slice(double rate) {
@@ -161,15 +131,15 @@ final class LatencyBenchmark implements BenchmarkRow {
 
     private OpenLoopGenerator.Outcome run(BenchServer server, double rate, Duration duration) throws IOException {
         OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
-                traffic == OpenLoopProtocol.HTTP ? server.httpPort() : server.port(),
+                traffic == LoadProtocol.HTTP ? server.httpPort() : server.port(),
                 rate,
                 CONNECTIONS,
-                traffic == OpenLoopProtocol.STREAMS ? STREAM_COUNT : KEY_COUNT,
+                traffic == LoadProtocol.STREAMS ? STREAM_COUNT : KEY_COUNT,
                 WRITE_PERCENT,
                 traffic,
                 slice(rate).dividedBy(4));
         OpenLoopGenerator.Outcome outcome = new OpenLoopGenerator(plan).run(MeasurementWindow.of(duration));
-        if (traffic == OpenLoopProtocol.STREAMS) {
+        if (traffic == LoadProtocol.STREAMS) {
             // Otherwise a faster server would hold more events.
             try (RespClient client = server.connect()) {
                 for (int stream = 0; stream < STREAM_COUNT; stream++) {
@@ -180,54 +150,32 @@ final class LatencyBenchmark implements BenchmarkRow {
         return outcome;
     }
 
-    private List<BenchmarkMetric> figures(SampleCollector samples) {
-        List<BenchmarkMetric> figures = new ArrayList<>();
-        for (Percentile each : PERCENTILES) {
-            String shown = String.format(Locale.ROOT, "%s at %,.0f/s, %s", title, firstRate, each.title());
-            figures.add(samples.unguarded(id + "." + each.id(), shown, "ms", MetricDirection.LOWER));
+    private static String limit(List<MaxRateSearch> climbs) {
+        if (climbs.stream().anyMatch(rateSearch -> rateSearch.sustained() == 0)) {
+            return "even the first rate was not always sustained; the machine may be busy";
         }
-        figures.add(samples.unguarded(
-                id + ".sustained", title + ", highest sustained rate", "op/s", MetricDirection.HIGHER));
-        return samples.forEachPeer(figures);
+        long byGenerator = climbs.stream()
+                .filter(rateSearch -> rateSearch.limit() != MaxRateSearch.Limit.SERVER)
+                .count();
+        return byGenerator == 0
+                ? "the server was saturated, while the generator kept its schedule"
+                : "the generator was saturated first in %d of %d rounds, so the server may sustain more"
+                        .formatted(byGenerator, climbs.size());
     }
 
-    private static List<String> notes(List<Side> sides) {
-        List<String> notes = new ArrayList<>();
-        for (Side side : sides) {
-            if (side.climbs().stream().anyMatch(rateSearch -> rateSearch.sustained() == 0)) {
-                notes.add(side.name() + ": even the first rate was not always sustained; the machine may be busy");
-                continue;
-            }
-            long byServer = side.climbs().stream()
-                    .filter(rateSearch -> rateSearch.limit() == MaxRateSearch.Limit.SERVER)
-                    .count();
-            int rounds = side.climbs().size();
-            notes.add(
-                    byServer == rounds
-                            ? side.name() + ": the server was saturated, while the generator kept its schedule"
-                            : "%s: the generator was saturated first in %d of %d rounds, so the server may sustain more"
-                                    .formatted(side.name(), rounds - byServer, rounds));
-        }
-        return notes;
-    }
-
-    private List<LineChartData> curves(List<Side> sides) {
-        List<LineChartData> curves = new ArrayList<>();
-        for (Percentile each : PERCENTILES) {
-            List<LineChartData.Line> lines = sides.stream()
-                    .map(side -> new LineChartData.Line(
-                            side.name(),
-                            side.steps().values().stream()
-                                    .map(step -> new LineChartData.Point(step.answered(), each.millis(step.nanos())))
-                                    .toList()))
-                    .toList();
-            curves.add(new LineChartData(
-                    id + "." + each.id(),
-                    title + ": latency against throughput, " + each.title(),
-                    new LineChartData.Axis("answered requests", "op/s", true),
-                    new LineChartData.Axis(each.title(), "ms", true),
-                    lines));
-        }
-        return curves;
+    private LineChartData curve(Percentile each, List<Side> sides) {
+        List<LineChartData.Line> lines = sides.stream()
+                .map(side -> new LineChartData.Line(
+                        side.name(),
+                        side.steps().values().stream()
+                                .map(step -> new LineChartData.Point(step.answered(), each.millis(step.nanos())))
+                                .toList()))
+                .toList();
+        return new LineChartData(
+                id + "." + each.id(),
+                title + ": latency against throughput, " + each.title(),
+                new LineChartData.Axis("answered requests", "op/s", true),
+                new LineChartData.Axis(each.title(), "ms", true),
+                lines);
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.bench.row;
 
-import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.LoadThreads;
 import io.synap.bench.load.LogLineGenerator;
 import java.io.BufferedReader;
 import java.io.EOFException;
@@ -17,14 +17,14 @@ import org.HdrHistogram.Histogram;
  * The row {@code tail}: the time from sending a line to its event in a live tail. Batches are sent on a schedule, and a
  * line is timed from the scheduled time of its batch, so a stall counts in full. Thread-safe, no state.
  */
-final class LiveTailBenchmark {
+public final class LiveTailBenchmark {
     private static final int BATCH_LINES = 100;
     private static final Duration INTERVAL = Duration.ofMillis(10);
     private static final int BATCHES = 300;
 
     private LiveTailBenchmark() {}
 
-    static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
+    public static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
         String project = run.project("shop");
         int batches = run.count(BATCHES);
         try (BufferedReader events = new BufferedReader(
@@ -71,7 +71,7 @@ final class LiveTailBenchmark {
             }
             return 0L;
         };
-        var _ = ClosedLoopGenerator.runAll(List.of(sender, reader));
+        var _ = LoadThreads.runAll(List.of(sender, reader));
         return nanos;
     }
 

@@ -3,8 +3,9 @@ package io.synap.bench.row;
 import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.load.LogLineGenerator;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.LiveHeapHistogram;
+import io.synap.bench.system.OperationCost;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  * The row {@code lines}: sends a day of logs to one project, and then searches, queries and exports it. Confined to the
  * measuring thread.
  */
-final class LogVolumeBenchmark {
+public final class LogVolumeBenchmark {
     private static final int REQUEST_LINES = 4_000;
     private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
     private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
@@ -65,7 +66,7 @@ final class LogVolumeBenchmark {
         project = run.project("shop");
     }
 
-    static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
+    public static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
         LogVolumeBenchmark row = new LogVolumeBenchmark(run);
         row.ingest();
         row.sizes();
@@ -92,12 +93,12 @@ final class LogVolumeBenchmark {
                     .toList();
             lines += count;
             textBytes += bodies.stream().mapToLong(String::length).sum();
-            CpuTimeSample before = run.usage();
+            CpuStopwatch watch = run.stopwatch();
             run.inParallel(requests, number -> run.api().post(project + "/logs", bodies.get(number)));
             run.await("committed lines", lines, () -> stat("/lines"));
-            double rate = run.usage().since(before).perSecond(count);
+            double rate = watch.per(count).perSecond();
             run.await("indexed records", lines, () -> (long) run.server().metric("synap_logs_indexed_records_total"));
-            double cpu = run.usage().since(before).serverMicrosEach(count);
+            double cpu = watch.per(count).serverMicros();
             if (part == 0) {
                 run.add("logs.ingest.first", "ingest until committed, just after the start", "lines/s", rate);
             } else {
@@ -113,9 +114,7 @@ final class LogVolumeBenchmark {
 
     /** A snapshot has all that is kept. The log of operations is left out, because its segments have a fixed size. */
     private void sizes() throws IOException {
-        try (RespClient client = run.server().connect()) {
-            client.text("SAVE");
-        }
+        RespClient.run(run.server().port(), "SAVE");
         double index = run.server().metric("synap_logs_index_bytes");
         double disk = index + newestSnapshotBytes();
         run.add("logs.size.text", "a line as it is sent", "bytes", (double) textBytes / lines);
@@ -125,7 +124,7 @@ final class LogVolumeBenchmark {
     }
 
     private long newestSnapshotBytes() throws IOException {
-        try (Stream<Path> files = Files.list(run.dataFolder())) {
+        try (Stream<Path> files = Files.list(run.stage().dataFolder(run.server()))) {
             return files.filter(file -> file.toString().endsWith(".snapshot"))
                     .max(Path::compareTo)
                     .map(Path::toFile)
@@ -174,7 +173,7 @@ final class LogVolumeBenchmark {
 
     private void export(String id, String title, String request) throws IOException {
         for (int round = 0; round < run.rounds(); round++) {
-            CpuTimeSample before = run.usage();
+            CpuStopwatch watch = run.stopwatch();
             long rows = 0;
             long bytes = 0;
             try (InputStream body = run.api().open(project + "/export/" + request)) {
@@ -186,11 +185,12 @@ final class LogVolumeBenchmark {
                     }
                 }
             }
-            CpuTimeSample used = run.usage().since(before);
+            OperationCost cost = watch.per(rows);
+            double megabytesPerSecond = cost.perSecond() * bytes / rows / 1e6;
             ApiBenchmarkContext.require(
                     rows >= (request.endsWith("from=0") ? lines : lines / 25), request + " has " + rows + " rows");
-            run.add("logs.export." + id + ".throughput", "export as " + title, "MB/s", used.perSecond(bytes) / 1e6);
-            run.add("logs.export." + id + ".cpu", "export as " + title, "µs CPU/row", used.serverMicrosEach(rows));
+            run.add("logs.export." + id + ".throughput", "export as " + title, "MB/s", megabytesPerSecond);
+            run.add("logs.export." + id + ".cpu", "export as " + title, "µs CPU/row", cost.serverMicros());
         }
     }
 }

@@ -2,12 +2,9 @@ package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.LoopbackSockets;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.RestartableSynapNode;
@@ -15,22 +12,19 @@ import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.LiveHeapHistogram;
 import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ProcFile;
-import io.synap.bench.websocket.IdleWebSockets;
+import io.synap.bench.websocket.WebSocketEventLoop;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The memory of one key, connection, queue and consumer group, measured with few of them. The sum of these costs
  * predicts the memory with many more, which is then measured. Confined to the measuring thread.
  */
-final class MemorySizingBenchmark implements BenchmarkRow {
+public final class MemorySizingBenchmark implements BenchmarkRow {
     private static final int FEW = 500;
     private static final int FEW_KEYS = 250_000;
 
@@ -58,60 +52,41 @@ final class MemorySizingBenchmark implements BenchmarkRow {
         }
     }
 
-    private final SampleCollector samples = new SampleCollector();
-    private final List<BenchmarkMetric> figures = new ArrayList<>();
     private final List<Socket> sockets = new ArrayList<>();
-
-    @Override
-    public String name() {
-        return "server";
-    }
-
-    @Override
-    public Optional<String> obstacle(BenchmarkEnvironment stage) {
-        int needed = 3 * FEW * times(stage) + OTHER_FILES;
-        try {
-            return ProcFile.openFilesMax() < needed ? Optional.of("it needs ulimit -n " + needed) : Optional.empty();
-        } catch (IOException unreadable) {
-            return Optional.of(unreadable.toString());
-        }
-    }
 
     private static int times(BenchmarkEnvironment stage) {
         return stage.settings().quick() ? QUICK_TIMES : TIMES;
     }
 
     @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        Path folder = stage.newFolder(stage.ours());
-        LaunchOptions options = LaunchOptions.of(PersistenceMode.NONE, folder)
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        int times = times(stage);
+        int files = 3 * FEW * times + OTHER_FILES;
+        stage.assume(ProcFile.openFilesMax() >= files, "it needs ulimit -n " + files);
+        LaunchOptions options = LaunchOptions.of(PersistenceMode.NONE, stage.newFolder(stage.ours()))
                 .withSettings("http.connections_max=" + 3 * FEW * TIMES, "http.idle_timeout_seconds=600");
         try (RestartableSynapNode node =
                         ((SynapLauncher) stage.ours()).nodes(options, "n", 1).getFirst();
-                IdleWebSockets webSockets = new IdleWebSockets(node.httpPort())) {
+                WebSocketEventLoop webSockets = new WebSocketEventLoop(node.httpPort())) {
             RestartableSynapNode.start(List.of(node));
             try (RespClient client = node.server().connect()) {
-                measure(stage, node, things(node, client, webSockets), webSockets);
+                predict(stage, node, things(node, client, webSockets), webSockets);
             }
         } finally {
             for (Socket socket : sockets) {
                 socket.close();
             }
-            stage.children().delete(folder);
         }
-        int times = times(stage);
-        return new BenchmarkRowResult.Measured(
-                name(),
-                figures,
-                List.of("the prediction is for %,d keys and %,d of each other kind, from the costs of a %s of them"
-                        .formatted(FEW_KEYS * times, FEW * times, times == TIMES ? "tenth" : "third")));
+        stage.note(
+                "the prediction is for %,d keys and %,d of each other kind, from the costs of a %s of them",
+                FEW_KEYS * times, FEW * times, times == TIMES ? "tenth" : "third");
     }
 
-    private void measure(
+    private void predict(
             BenchmarkEnvironment stage,
             RestartableSynapNode server,
             List<ResourceKind> things,
-            IdleWebSockets webSockets)
+            WebSocketEventLoop webSockets)
             throws IOException, InterruptedException {
         // The first ones load classes and fill tables, which does not happen again.
         for (ResourceKind thing : things) {
@@ -123,9 +98,9 @@ final class MemorySizingBenchmark implements BenchmarkRow {
             thing.adder().add(thing.few() / 2, thing.few() * 3 / 2);
             Memory after = memory(stage, server);
             Memory growth = after.plus(before, -1);
-            add(thing.id() + ".heap", thing.title() + ", heap", "B each", growth.heap() / thing.few());
+            add(stage, thing.id() + ".heap", thing.title() + ", heap", "B each", growth.heap() / thing.few());
             if (growth.data() > 0) {
-                add(thing.id() + ".data", thing.title() + ", data", "B each", growth.data() / thing.few());
+                add(stage, thing.id() + ".data", thing.title() + ", data", "B each", growth.data() / thing.few());
             }
             predicted = predicted.plus(growth, times(stage) - 0.5);
             before = after;
@@ -136,17 +111,17 @@ final class MemorySizingBenchmark implements BenchmarkRow {
             webSockets.pass(Duration.ZERO);
         }
         Memory measured = memory(stage, server);
-        add("heap.predicted", "heap, predicted", "MiB", predicted.heap() / MIB);
-        add("heap.measured", "heap, measured", "MiB", measured.heap() / MIB);
-        add("data.predicted", "data, predicted", "MiB", predicted.data() / MIB);
-        add("data.measured", "data, measured", "MiB", measured.data() / MIB);
-        add("resident", "resident, measured", "MiB", server.server().residentKib() * 1024 / MIB);
+        add(stage, "heap.predicted", "heap, predicted", "MiB", predicted.heap() / MIB);
+        add(stage, "heap.measured", "heap, measured", "MiB", measured.heap() / MIB);
+        add(stage, "data.predicted", "data, predicted", "MiB", predicted.data() / MIB);
+        add(stage, "data.measured", "data, measured", "MiB", measured.data() / MIB);
+        add(stage, "resident", "resident, measured", "MiB", server.server().residentKib() * 1024 / MIB);
         if (server.openFiles() < 3L * FEW * times(stage)) {
             throw new MeasurementException("the server has closed connections");
         }
     }
 
-    private List<ResourceKind> things(RestartableSynapNode server, RespClient client, IdleWebSockets webSockets) {
+    private List<ResourceKind> things(RestartableSynapNode server, RespClient client, WebSocketEventLoop webSockets) {
         String get = "GET /health HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n";
         return List.of(
                 new ResourceKind(
@@ -175,7 +150,7 @@ final class MemorySizingBenchmark implements BenchmarkRow {
                         "HTTP connection",
                         FEW,
                         (from, to) -> open(server.httpPort(), to - from, get, "HTTP/1.1 200")),
-                new ResourceKind("ws", "WebSocket", FEW, (from, to) -> webSockets.connect(to - from, "/ws")));
+                new ResourceKind("ws", "WebSocket", FEW, (from, to) -> webSockets.openIdle(to - from, "/ws")));
     }
 
     private void open(int port, int count, String request, String expected) throws IOException {
@@ -183,9 +158,7 @@ final class MemorySizingBenchmark implements BenchmarkRow {
             Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
             sockets.add(socket);
             socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            String answer =
-                    new String(socket.getInputStream().readNBytes(expected.length()), StandardCharsets.US_ASCII);
+            String answer = LoopbackSockets.exchange(socket, request, expected.length());
             if (!answer.equals(expected)) {
                 throw new MeasurementException("a connection was answered with '" + answer + "'");
             }
@@ -200,8 +173,7 @@ final class MemorySizingBenchmark implements BenchmarkRow {
                 (double) server.dataBytes());
     }
 
-    private void add(String id, String title, String unit, double value) {
-        samples.add(SynapLauncher.NAME, "scaling.server." + id, value);
-        figures.add(samples.ownUnguarded("scaling.server." + id, title, unit, MetricDirection.LOWER));
+    private static void add(BenchmarkEnvironment stage, String id, String title, String unit, double value) {
+        stage.own("scaling.server." + id, title, unit).unguarded().add(value);
     }
 }

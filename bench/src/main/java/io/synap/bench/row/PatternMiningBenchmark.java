@@ -4,50 +4,34 @@ import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.load.LogLineGenerator;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.SynapHome;
-import io.synap.bench.server.SynapLauncher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.stream.Stream;
 
 /** The command {@code synap logs mine} on a file, with the start of its JVM. Confined to the measuring thread. */
-final class PatternMiningBenchmark implements BenchmarkRow {
-    private static final String ID = "logs.mine.throughput";
-
+public final class PatternMiningBenchmark implements BenchmarkRow {
     @Override
-    public String name() {
-        return "mine";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         Path home = SynapHome.find().orElseThrow(() -> new IOException("the synap launcher was not found"));
         Path folder = stage.newFolder(stage.ours());
         int lines = (int) stage.settings().count(500_000);
         long now = System.currentTimeMillis();
         Path log = Files.writeString(folder.resolve("app.log"), new LogLineGenerator(1).text(lines, now - lines, now));
         Path csv = folder.resolve("patterns.csv");
-        SampleCollector samples = new SampleCollector();
-        for (int round = 0; round < stage.settings().rounds(); round++) {
+        SampleCollector metric = stage.own("logs.mine.throughput", "synap logs mine, with its start", "lines/s");
+        for (int round = 0; round < stage.rounds(); round++) {
             long start = System.nanoTime();
             var _ = stage.children()
                     .start(new ProcessBuilder(home.resolve("synap").toString(), "logs", "mine", log.toString())
                             .redirectOutput(csv.toFile()))
                     .awaitSuccess("synap logs mine", Duration.ofMinutes(5));
-            samples.add(SynapLauncher.NAME, ID, lines * 1e9 / (System.nanoTime() - start));
+            metric.add(lines * 1e9 / (System.nanoTime() - start));
             try (Stream<String> rows = Files.lines(csv)) {
                 ApiBenchmarkContext.require(rows.count() > lines, "synap logs mine has left out lines");
             }
         }
-        stage.children().delete(folder);
-        return new BenchmarkRowResult.Measured(
-                name(),
-                List.of(samples.own(ID, "synap logs mine, with its start", "lines/s", MetricDirection.HIGHER)),
-                List.of());
     }
 }

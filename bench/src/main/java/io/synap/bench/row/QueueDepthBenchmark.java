@@ -1,15 +1,12 @@
 package io.synap.bench.row;
 
-import io.synap.bench.broker.BrokerClient;
+import io.synap.bench.broker.BrokerDestination;
 import io.synap.bench.broker.ConnectionPool;
+import io.synap.bench.broker.SynapQueueClient;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSnapshotTrigger;
-import io.synap.bench.harness.BenchmarkTarget;
 import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.LaunchOptions;
@@ -21,17 +18,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.ToDoubleFunction;
 
 /**
  * Compares a queue with many messages to one with few: publishing, receiving, recovery. It measures only Synap.
  * Confined to the measuring thread.
  */
-final class QueueDepthBenchmark implements BenchmarkRow {
+public final class QueueDepthBenchmark implements BenchmarkRow {
     private static final String DEEP = "deep";
     private static final String SHALLOW = "shallow";
     private static final long SHALLOW_MESSAGES = 5_000;
     private static final int CONNECTIONS = 4;
-    private static final int FILL_BATCH = 512;
     private static final int BATCH = 32;
     /**
      * How many messages a turn publishes and then takes: enough that the time for starting threads is not significant.
@@ -42,54 +39,51 @@ final class QueueDepthBenchmark implements BenchmarkRow {
     /** Two starts always differ by tens of milliseconds; below this value their ratio would be random. */
     private static final double GROWTH_MILLIS_MIN = 300;
 
-    private final BenchmarkTarget ours;
-    private final SampleCollector samples = new SampleCollector();
-    private final List<BenchmarkMetric> figures = new ArrayList<>();
+    private record Rates(double publish, double take, double cpuMicros) {}
 
-    QueueDepthBenchmark(BenchmarkTarget ours) {
-        this.ours = ours;
-    }
+    private final List<Rates> deepRounds = new ArrayList<>();
+    private final List<Rates> shallowRounds = new ArrayList<>();
 
     @Override
-    public String name() {
-        return "depth";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         long messages = stage.settings().keys();
-        Path folder = stage.newFolder(ours.source());
-        try {
-            recoveries(stage, folder, messages);
-            rates(stage, folder);
-        } finally {
-            stage.children().delete(folder);
-        }
-        figures(messages);
-        return new BenchmarkRowResult.Measured(
-                name(),
-                figures,
-                List.of(String.format(
-                        Locale.ROOT,
-                        "deep: %,d messages, shallow: %,d; turns of %,d messages in batches of %d",
-                        messages,
-                        SHALLOW_MESSAGES,
-                        TURN_MESSAGES,
-                        BATCH)));
-    }
-
-    /** Measures restarts of a growing queue: with half of the messages, then with all. */
-    private void recoveries(BenchmarkEnvironment stage, Path folder, long messages)
-            throws IOException, InterruptedException {
+        Path folder = stage.newFolder(stage.ours());
+        // The restarts of a growing queue: with half of the messages, then with all.
         double shallow = recovery(stage, folder, SHALLOW, 0, SHALLOW_MESSAGES);
         double half = recovery(stage, folder, DEEP, 0, messages / 2);
         double whole = recovery(stage, folder, DEEP, messages / 2, messages);
-        own("restart.shallow", shallow);
-        own("restart.deep", whole);
-        own("restart.each", whole * 1e3 / messages);
+        rates(stage, folder);
+
+        String deep = String.format(Locale.ROOT, ", %,d deep", messages);
+        compare(stage, "publish", "publish" + deep, "msg/s", Rates::publish).higherIsBetter();
+        compare(stage, "take", "receive, ack" + deep, "msg/s", Rates::take).higherIsBetter();
+        compare(stage, "cpu", "publish, receive, ack" + deep, "µs CPU/msg", Rates::cpuMicros);
+        stage.own("queue.depth.restart.shallow", "restart, shallow", "ms").add(shallow);
+        stage.own("queue.depth.restart.deep", "restart" + deep, "ms").add(whole);
+        stage.own("queue.depth.restart.each", "restart" + deep, "µs/msg").add(whole * 1e3 / messages);
         if (half - shallow >= GROWTH_MILLIS_MIN) {
-            own("restart.growth", (whole - half) / (half - shallow));
+            stage.own("queue.depth.restart.growth", "restart, second half of the messages / first half", "×")
+                    .unguarded()
+                    .add((whole - half) / (half - shallow));
         }
+        stage.note(
+                "deep: %,d messages, shallow: %,d; turns of %,d messages in batches of %d",
+                messages, SHALLOW_MESSAGES, TURN_MESSAGES, BATCH);
+    }
+
+    /** Adds the metric of the deep queue and its ratio to the shallow one; returns the ratio. */
+    private SampleCollector compare(
+            BenchmarkEnvironment stage, String id, String title, String unit, ToDoubleFunction<Rates> value) {
+        SampleCollector metric = stage.own("queue.depth." + id + ".deep", title, unit);
+        deepRounds.forEach(each -> metric.add(value.applyAsDouble(each)));
+        shallowRounds.forEach(each -> metric.add(SHALLOW, value.applyAsDouble(each)));
+        SampleCollector ratio = stage.own("queue.depth." + id + ".ratio", title + " / shallow", "×");
+        ratio.add(metric.median(SynapLauncher.NAME) / metric.median(SHALLOW));
+        return ratio;
+    }
+
+    private static BrokerDestination queue(BenchServer server, String name) {
+        return new BrokerDestination(new SynapQueueClient(), server.port(), name);
     }
 
     /** Adds messages, stops the server, and returns the milliseconds of the next start, as the median of the rounds. */
@@ -97,19 +91,20 @@ final class QueueDepthBenchmark implements BenchmarkRow {
             throws IOException, InterruptedException {
         try (BenchServer server = launch(stage, folder)) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
+            BrokerDestination destination = queue(server, queue);
             if (from == 0) {
-                ours.client().create(server.port(), queue);
+                destination.create();
             }
             long beforeSnapshot = from + (to - from) / 10 * 9;
-            fill(server, queue, beforeSnapshot - from);
+            destination.fill(beforeSnapshot - from, BrokerDestination.FILL_BATCH);
             BenchmarkSnapshotTrigger.take(server);
-            fill(server, queue, to - beforeSnapshot);
-            running(server).requireHeld(queue, to);
+            destination.fill(to - beforeSnapshot, BrokerDestination.FILL_BATCH);
+            destination.requireHeld(to);
             server.stopCleanly();
         }
         StartupTimeProbe.Probe question = new StartupTimeProbe.Probe(List.of("QLEN", queue), Long.toString(to));
         List<Double> restarts = new ArrayList<>();
-        for (int round = 0; round < stage.settings().rounds(); round++) {
+        for (int round = 0; round < stage.rounds(); round++) {
             try (BenchServer server = launch(stage, folder)) {
                 long answered = StartupTimeProbe.await(server, question, BenchmarkEnvironment.READY_TIMEOUT);
                 restarts.add((answered - server.startedNanos()) / MILLI);
@@ -117,55 +112,34 @@ final class QueueDepthBenchmark implements BenchmarkRow {
             }
         }
         double millis = new SampleSeries(restarts).median().orElseThrow();
-        stage.say(String.format(Locale.ROOT, "restarted with %,d messages in %,.0f ms", to, millis));
+        stage.say("restarted with %,d messages in %,.0f ms", to, millis);
         return millis;
     }
 
     private BenchServer launch(BenchmarkEnvironment stage, Path folder) throws IOException, InterruptedException {
-        return stage.launch(ours.source(), LaunchOptions.of(PersistenceMode.EVERYSEC, folder));
-    }
-
-    private BenchmarkTarget.Running running(BenchServer server) {
-        return new BenchmarkTarget.Running(ours.name(), server, ours.client());
-    }
-
-    private void fill(BenchServer server, String queue, long count) throws IOException, InterruptedException {
-        try (ConnectionPool connectionPool = crew(server, queue, 0, FILL_BATCH)) {
-            var _ = connectionPool.publish(count);
-        }
-    }
-
-    private ConnectionPool crew(BenchServer server, String queue, int takers, int batch)
-            throws IOException, InterruptedException {
-        BrokerClient client = ours.client();
-        return ConnectionPool.of(
-                CONNECTIONS,
-                takers,
-                batch,
-                () -> client.publisher(server.port(), queue),
-                () -> client.taker(server.port(), queue, batch));
+        return stage.launch(stage.ours(), LaunchOptions.of(PersistenceMode.EVERYSEC, folder));
     }
 
     /** Measures both queues on one server, in turns. */
     private void rates(BenchmarkEnvironment stage, Path folder) throws IOException, InterruptedException {
         try (BenchServer server = launch(stage, folder)) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
-            try (ConnectionPool deep = crew(server, DEEP, CONNECTIONS, BATCH);
-                    ConnectionPool shallow = crew(server, SHALLOW, CONNECTIONS, BATCH)) {
+            try (ConnectionPool deep = queue(server, DEEP).connect(CONNECTIONS, CONNECTIONS, BATCH);
+                    ConnectionPool shallow = queue(server, SHALLOW).connect(CONNECTIONS, CONNECTIONS, BATCH)) {
                 turns(stage, server, shallow, "warm");
                 turns(stage, server, deep, "warm");
-                for (int round = 0; round < stage.settings().rounds(); round++) {
-                    turns(stage, server, shallow, SHALLOW);
-                    turns(stage, server, deep, DEEP);
+                for (int round = 0; round < stage.rounds(); round++) {
+                    shallowRounds.add(turns(stage, server, shallow, SHALLOW));
+                    deepRounds.add(turns(stage, server, deep, DEEP));
                 }
             }
-            running(server).requireHeld(DEEP, stage.settings().keys());
-            running(server).requireHeld(SHALLOW, SHALLOW_MESSAGES);
+            queue(server, DEEP).requireHeld(stage.settings().keys());
+            queue(server, SHALLOW).requireHeld(SHALLOW_MESSAGES);
             server.stopCleanly();
         }
     }
 
-    private void turns(BenchmarkEnvironment stage, BenchServer server, ConnectionPool connectionPool, String which)
+    private Rates turns(BenchmarkEnvironment stage, BenchServer server, ConnectionPool connectionPool, String which)
             throws IOException, InterruptedException {
         long publishNanos = 0;
         long takeNanos = 0;
@@ -178,53 +152,10 @@ final class QueueDepthBenchmark implements BenchmarkRow {
             messages += TURN_MESSAGES;
         }
         double cpu = (double) (server.cpuMicros() - cpuBefore) / messages;
-        own("publish." + which, messages * 1e9 / publishNanos);
-        own("take." + which, messages * 1e9 / takeNanos);
-        own("cpu." + which, cpu);
-        stage.say(String.format(
-                Locale.ROOT,
+        Rates rates = new Rates(messages * 1e9 / publishNanos, messages * 1e9 / takeNanos, cpu);
+        stage.say(
                 "%-8s publish %,.0f msg/s, receive and ack %,.0f msg/s, %.2f µs CPU/msg",
-                which,
-                messages * 1e9 / publishNanos,
-                messages * 1e9 / takeNanos,
-                cpu));
-    }
-
-    private void figures(long messages) {
-        String deep = String.format(Locale.ROOT, ", %,d deep", messages);
-        compared("publish", "publish" + deep, "msg/s", MetricDirection.HIGHER);
-        compared("take", "receive, ack" + deep, "msg/s", MetricDirection.HIGHER);
-        compared("cpu", "publish, receive, ack" + deep, "µs CPU/msg", MetricDirection.LOWER);
-        figures.add(figure("restart.shallow", "restart, shallow", "ms", MetricDirection.LOWER));
-        figures.add(figure("restart.deep", "restart" + deep, "ms", MetricDirection.LOWER));
-        figures.add(figure("restart.each", "restart" + deep, "µs/msg", MetricDirection.LOWER));
-        BenchmarkMetric growth = samples.ownUnguarded(
-                full("restart.growth"),
-                "restart, second half of the messages / first half",
-                "×",
-                MetricDirection.LOWER);
-        if (!growth.ours().samples().isEmpty()) {
-            figures.add(growth);
-        }
-    }
-
-    private void compared(String id, String title, String unit, MetricDirection better) {
-        double ratio = samples.median(SynapLauncher.NAME, full(id + '.' + DEEP))
-                / samples.median(SynapLauncher.NAME, full(id + '.' + SHALLOW));
-        own(id + ".ratio", ratio);
-        figures.add(figure(id + '.' + DEEP, title, unit, better));
-        figures.add(figure(id + ".ratio", title + " / shallow", "×", better));
-    }
-
-    private BenchmarkMetric figure(String id, String title, String unit, MetricDirection better) {
-        return samples.own(full(id), title, unit, better);
-    }
-
-    private void own(String id, double value) {
-        samples.add(SynapLauncher.NAME, full(id), value);
-    }
-
-    private static String full(String id) {
-        return "queue.depth." + id;
+                which, rates.publish(), rates.take(), cpu);
+        return rates;
     }
 }

@@ -2,11 +2,9 @@ package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkSanityChecks;
-import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.ProcFile;
 import java.io.IOException;
-import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -57,18 +55,12 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
         return now;
     }
 
-    /** Adds the samples {@code id.throughput}, {@code id.cpu} and {@code id.generator}, and prints them. */
-    void keep(BenchmarkEnvironment stage, SampleCollector samples, BenchServer server, String id) {
-        samples.add(server.name(), id + ".throughput", perSecond);
-        samples.add(server.name(), id + ".cpu", cpuMicros);
-        samples.add(server.name(), id + ".generator", 100 * generatorLoad);
-        stage.say(String.format(
-                Locale.ROOT,
+    /** Adds the samples {@code id.throughput} and {@code id.cpu}, and prints them. */
+    void keep(BenchmarkEnvironment stage, BenchServer server, String id, String title) {
+        stage.versusRedis(id + ".throughput", title, "op/s").add(server.name(), perSecond);
+        stage.versusRedis(id + ".cpu", title, "µs CPU/op").add(server.name(), cpuMicros);
+        stage.say(
                 "%-6s %s: %,.0f/s, %.3f µs CPU; generator %.0f %%",
-                server.name(),
-                id,
-                perSecond,
-                cpuMicros,
-                100 * generatorLoad));
+                server.name(), id, perSecond, cpuMicros, 100 * generatorLoad);
     }
 }

@@ -3,14 +3,10 @@ package io.synap.bench.row;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.ReplicaUnderTest;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RedisBenchmark;
 import io.synap.bench.load.RespClient;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.system.MeasurementException;
@@ -22,7 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /** How long after its reply a write can be read from a replica, under constant load. Confined to the measuring thread. */
-final class ReplicationLagBenchmark implements BenchmarkRow {
+public final class ReplicationLagBenchmark implements BenchmarkRow {
     private static final int WRITES_PER_SECOND = 50_000;
     private static final int CONNECTIONS = 16;
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -30,36 +26,26 @@ final class ReplicationLagBenchmark implements BenchmarkRow {
     private static final long LAG_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
     @Override
-    public String name() {
-        return "lag";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        SampleCollector samples = new SampleCollector();
-        for (BenchServerProvider source : stage.turns(0, stage.sources(), BenchServerProvider::name)) {
-            try (ServersUnderTest primary = ReplicaUnderTest.start(stage, List.of(source));
-                    ReplicaUnderTest replica = new ReplicaUnderTest(stage, source)) {
-                replica.follow(primary.ours().port());
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        for (BenchServerProvider source : stage.sourceTurns(0)) {
+            BenchServer primary = ReplicaUnderTest.start(stage, List.of(source)).getFirst();
+            try (ReplicaUnderTest replica = new ReplicaUnderTest(stage, source)) {
+                replica.follow(primary.port());
                 replica.awaitCopy();
                 // This warms up both servers.
-                var _ = round(stage, primary.ours(), replica.server());
-                for (int round = 0; round < stage.settings().rounds(); round++) {
-                    Histogram lag = round(stage, primary.ours(), replica.server());
-                    samples.add(source.name(), "replica.lag.p50", lag.getValueAtPercentile(50) / 1e6);
-                    samples.add(source.name(), "replica.lag.p99", lag.getValueAtPercentile(99) / 1e6);
+                var _ = round(stage, primary, replica.server());
+                for (int round = 0; round < stage.rounds(); round++) {
+                    Histogram lag = round(stage, primary, replica.server());
+                    for (int percentile : List.of(50, 99)) {
+                        stage.versusRedis("replica.lag.p" + percentile, "lag at 50,000 writes/s, p" + percentile, "ms")
+                                .unguarded()
+                                .add(source.name(), lag.getValueAtPercentile(percentile) / 1e6);
+                    }
                 }
-                replica.awaitSameAs(primary.ours());
+                replica.awaitSameAs(primary);
             }
+            stage.stopAll();
         }
-        return new BenchmarkRowResult.Measured(
-                name(),
-                samples.forEachPeer(List.of(
-                        samples.unguarded(
-                                "replica.lag.p50", "lag at 50,000 writes/s, p50", "ms", MetricDirection.LOWER),
-                        samples.unguarded(
-                                "replica.lag.p99", "lag at 50,000 writes/s, p99", "ms", MetricDirection.LOWER))),
-                List.of());
     }
 
     private static Histogram round(BenchmarkEnvironment stage, BenchServer primary, BenchServer replica)

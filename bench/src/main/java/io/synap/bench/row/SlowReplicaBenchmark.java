@@ -3,16 +3,12 @@ package io.synap.bench.row;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.ReplicaUnderTest;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
 import io.synap.bench.load.RespClient;
 import io.synap.bench.load.ThrottlingProxy;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -22,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** The memory of a primary whose replica falls behind more and more. Confined to the measuring thread. */
-final class SlowReplicaBenchmark implements BenchmarkRow {
+public final class SlowReplicaBenchmark implements BenchmarkRow {
     private static final long BYTES_PER_SECOND = 1_000_000;
     private static final int WRITES_PER_SECOND = 15_000;
     private static final int CONNECTIONS = 4;
@@ -33,21 +29,15 @@ final class SlowReplicaBenchmark implements BenchmarkRow {
     private static final int SLOW = 15;
 
     @Override
-    public String name() {
-        return "slow";
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         Duration steady = stage.settings().steady();
         Duration slow = steady.multipliedBy(SLOW);
-        SampleCollector samples = new SampleCollector();
-        try (ServersUnderTest started = ReplicaUnderTest.start(stage, List.of(stage.ours()));
-                ReplicaUnderTest replica = new ReplicaUnderTest(stage, stage.ours());
-                RespClient client = started.ours().connect();
+        BenchServer primary =
+                ReplicaUnderTest.start(stage, List.of(stage.ours())).getFirst();
+        try (ReplicaUnderTest replica = new ReplicaUnderTest(stage, stage.ours());
+                RespClient client = primary.connect();
                 ThrottlingProxy link =
                         new ThrottlingProxy((int) client.number("REPLCONF", "SYNAP-PORT"), BYTES_PER_SECOND)) {
-            BenchServer primary = started.ours();
             ClosedLoopGenerator.load(primary.port(), 0, KEYS, 1);
             OpenLoopGenerator.Plan plan =
                     new OpenLoopGenerator.Plan(primary.port(), WRITES_PER_SECOND, CONNECTIONS, KEYS, 100);
@@ -63,13 +53,12 @@ final class SlowReplicaBenchmark implements BenchmarkRow {
             if (rate < BYTES_PER_SECOND / 2.0) {
                 throw new MeasurementException("the replica has read only %.0f bytes a second".formatted(rate));
             }
-            samples.add(primary.name(), "replica.slow.growth", (window.result() - beforeKib) / 1024.0);
-            return new BenchmarkRowResult.Measured(
-                    name(),
-                    List.of(samples.ownUnguarded(
-                            "replica.slow.growth", "growth of the primary", "MiB", MetricDirection.LOWER)),
-                    List.of("the replica read %.2f MB/s for %d s; then the primary had %s"
-                            .formatted(rate / 1e6, slow.toSeconds(), behind(client, replica))));
+            stage.own("replica.slow.growth", "growth of the primary", "MiB")
+                    .unguarded()
+                    .add((window.result() - beforeKib) / 1024.0);
+            stage.note(
+                    "the replica read %.2f MB/s for %d s; then the primary had %s",
+                    rate / 1e6, slow.toSeconds(), behind(client, replica));
         }
     }
 

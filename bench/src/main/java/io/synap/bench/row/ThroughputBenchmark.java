@@ -3,31 +3,25 @@ package io.synap.bench.row;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.ServersUnderTest;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 
 /**
  * Throughput and the server's CPU time per operation, measured with redis-benchmark. Each server gets the same time, not
  * the same number of operations, so that a slow one does not prolong the row. Confined to the measuring thread.
  */
-final class ThroughputBenchmark implements BenchmarkRow {
+public record ThroughputBenchmark(String name, PersistenceMode persistence, List<Work> works) implements BenchmarkRow {
     private static final int LOAD_CONNECTIONS = 4;
     /** Of a server whose speed is not known yet, for each client and pipeline slot. */
     private static final int FIRST_REQUESTS = 20;
@@ -37,60 +31,38 @@ final class ThroughputBenchmark implements BenchmarkRow {
     private static final double GENERATOR_BUSY = 90;
 
     /** An operation at one pipeline depth. */
-    record Work(String operation, int pipeline) {}
-
-    private final String name;
-    private final PersistenceMode persistence;
-    private final List<Work> works;
-    private final SampleCollector samples = new SampleCollector();
-
-    ThroughputBenchmark(String name, PersistenceMode persistence, List<Work> works) {
-        this.name = name;
-        this.persistence = persistence;
-        this.works = works;
-    }
+    public record Work(String operation, int pipeline) {}
 
     @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public Optional<String> obstacle(BenchmarkEnvironment stage) {
-        return RedisBenchmark.obstacle();
-    }
-
-    @Override
-    public BenchmarkRowResult.Measured measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        List<BenchServerProvider> sources = stage.sources();
-        try (ServersUnderTest serversUnderTest = stage.start(persistence)) {
-            List<BenchServer> servers = serversUnderTest.all();
-            Map<String, Long> counts = new HashMap<>();
-            for (BenchServer server : stage.turns(0, servers)) {
-                stage.say("warming " + server.name());
-                ClosedLoopGenerator.load(server.port(), 0, RedisBenchmark.KEY_SPACE, LOAD_CONNECTIONS);
-                // All are warmed before any is measured, because they share code that is compiled again for each.
-                for (Work work : works) {
-                    Duration warmUp = stage.warmUp(sources.get(servers.indexOf(server)));
-                    counts.put(server.name() + id(work), warm(stage, server, work, warmUp));
-                }
-            }
-            for (int round = 0; round < stage.settings().rounds(); round++) {
-                for (Work work : works) {
-                    for (BenchServer server : stage.turns(round, servers)) {
-                        long count = Objects.requireNonNull(counts.get(server.name() + id(work)));
-                        slice(stage, server, work, count).keep(stage, samples, server, id(work));
-                    }
-                }
-            }
-            for (BenchServer server : stage.turns(0, servers)) {
-                BenchmarkSanityChecks.requireKeySpace(server);
+    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        stage.assumeInstalled(RedisBenchmark.PROGRAM);
+        List<BenchServer> servers = stage.start(persistence);
+        Map<String, Long> counts = new HashMap<>();
+        Map<Work, GeneratorCosts> generators = new LinkedHashMap<>();
+        for (BenchServer server : stage.turns(0, servers)) {
+            stage.say("warming %s", server.name());
+            ClosedLoopGenerator.load(server.port(), 0, RedisBenchmark.KEY_SPACE, LOAD_CONNECTIONS);
+            // All are warmed before any is measured, because they share code that is compiled again for each.
+            for (Work work : works) {
+                Duration warmUp = stage.warmUp(stage.sources().get(servers.indexOf(server)));
+                counts.put(server.name() + id(work), warm(stage, server, work, warmUp));
             }
         }
-        return new BenchmarkRowResult.Measured(
-                name,
-                figures(),
-                works.stream().map(work -> generatorNote(work, sources)).toList());
+        for (int round = 0; round < stage.rounds(); round++) {
+            for (Work work : works) {
+                GeneratorCosts generator = generators.computeIfAbsent(work, _ -> new GeneratorCosts());
+                for (BenchServer server : stage.turns(round, servers)) {
+                    long count = Objects.requireNonNull(counts.get(server.name() + id(work)));
+                    RedisBenchmarkRun run = slice(stage, server, work, count);
+                    run.keep(stage, server, id(work), title(work));
+                    generator.add(server.name(), 100 * run.generatorLoad());
+                }
+            }
+        }
+        for (BenchServer server : stage.turns(0, servers)) {
+            BenchmarkSanityChecks.requireKeySpace(server);
+        }
+        generators.forEach((work, generator) -> generatorNote(stage, work, generator));
     }
 
     /** Returns how many operations the warm server does in the time of a slice. */
@@ -112,33 +84,21 @@ final class ThroughputBenchmark implements BenchmarkRow {
 
     private static RedisBenchmarkRun slice(BenchmarkEnvironment stage, BenchServer server, Work work, long count)
             throws IOException, InterruptedException {
-        RedisBenchmark driver =
-                new RedisBenchmark(stage.children(), stage.settings().clients());
+        RedisBenchmark driver = stage.redisBenchmark();
         return RedisBenchmarkRun.measure(
                 server, count, all -> driver.run(server.port(), work.operation(), work.pipeline(), all));
     }
 
-    private List<BenchmarkMetric> figures() {
-        List<BenchmarkMetric> figures = new ArrayList<>();
-        for (Work work : works) {
-            figures.add(samples.figure(id(work) + ".throughput", title(work), "op/s", MetricDirection.HIGHER));
-            figures.add(samples.figure(id(work) + ".cpu", title(work), "µs CPU/op", MetricDirection.LOWER));
-        }
-        return samples.forEachPeer(figures);
-    }
-
-    private String generatorNote(Work work, List<BenchServerProvider> sources) {
-        List<String> shares = new ArrayList<>();
-        List<String> limited = new ArrayList<>();
-        for (BenchServerProvider source : sources) {
-            double percent = samples.median(source.name(), id(work) + ".generator");
-            shares.add(String.format(Locale.ROOT, "%.0f %% with %s", percent, source.name()));
-            if (percent >= GENERATOR_BUSY) {
-                limited.add(source.name());
-            }
-        }
-        return title(work) + ": the generator used of one core " + String.join(", ", shares)
-                + (limited.isEmpty() ? "" : "; it limits the throughput of " + String.join(", ", limited));
+    private void generatorNote(BenchmarkEnvironment stage, Work work, GeneratorCosts generator) {
+        List<String> limited = stage.sources().stream()
+                .map(BenchServerProvider::name)
+                .filter(server -> generator.median(server) >= GENERATOR_BUSY)
+                .toList();
+        stage.note(
+                "%s: the generator used of one core %s%s",
+                title(work),
+                generator.describe("%2$.0f %% with %1$s", generator::median),
+                limited.isEmpty() ? "" : "; it limits the throughput of " + String.join(", ", limited));
     }
 
     private String title(Work work) {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -94,16 +95,21 @@ public final class BenchServer implements AutoCloseable {
         return new RespClient(port);
     }
 
+    /** A section of INFO, see {@link RespClient#info}. */
+    public Map<String, String> info(String section) throws IOException {
+        try (RespClient client = connect()) {
+            return client.info(section);
+        }
+    }
+
     /** The id of the server's process. It is read from INFO, because the child process may be a launcher. */
     public long pid() throws IOException {
         if (pid.isEmpty()) {
-            try (RespClient client = connect()) {
-                String answer = client.info("server").get("process_id");
-                if (answer == null) {
-                    throw new MeasurementException(name + " has no process_id in INFO; use --pid");
-                }
-                pid = OptionalLong.of(Long.parseLong(answer));
+            String answer = info("server").get("process_id");
+            if (answer == null) {
+                throw new MeasurementException(name + " has no process_id in INFO; use --pid");
             }
+            pid = OptionalLong.of(Long.parseLong(answer));
         }
         return pid.getAsLong();
     }
@@ -156,9 +162,7 @@ public final class BenchServer implements AutoCloseable {
     }
 
     public long keys() throws IOException {
-        try (RespClient client = connect()) {
-            return client.number("DBSIZE");
-        }
+        return RespClient.ask(port, "DBSIZE");
     }
 
     /** Waits until the server reports that it is ready, if it does so, and answers requests. */

@@ -51,7 +51,7 @@ record ComparedServer(String id, String needs, Supplier<Optional<Path>> finder, 
     }
 
     private static ComparedServer jars(String id, Factory factory) {
-        return new ComparedServer(id, ComparedServerJars.NEEDS, () -> ComparedServerJars.find(id), false, factory);
+        return new ComparedServer(id, JarServerLauncher.NEEDS, () -> JarServerLauncher.find(id), false, factory);
     }
 
     private static ComparedServer program(String id, String program, Factory factory) {

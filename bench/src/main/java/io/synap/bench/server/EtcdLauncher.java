@@ -8,20 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A cluster of etcd with its defaults; it syncs before it confirms. The load goes to its leader. Thread-safe. */
-public final class EtcdLauncher implements BenchServerProvider {
+record EtcdLauncher(ChildProcessRegistry children, Path program, int members) implements BenchServerProvider {
     public static final String PROGRAM = "etcd";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    private final ChildProcessRegistry children;
-    private final Path program;
-    private final int members;
-
-    public EtcdLauncher(ChildProcessRegistry children, Path program, int members) {
-        this.program = program;
-        this.children = children;
-        this.members = members;
-    }
 
     @Override
     public String name() {

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * Members of Hazelcast with its defaults: maps are in memory only, and have one synchronous backup. The members know
  * each other's ports, so they search for no others. Thread-safe.
  */
-final class HazelcastLauncher implements BenchServerProvider {
+final class HazelcastLauncher extends JarServerLauncher {
     static final String NAME = "hazelcast";
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
@@ -28,24 +28,11 @@ final class HazelcastLauncher implements BenchServerProvider {
             "--add-opens=java.management/sun.management=ALL-UNNAMED",
             "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
 
-    private final ChildProcessRegistry children;
-    private final ComparedServerJars jars;
     private final int members;
 
     HazelcastLauncher(ChildProcessRegistry children, Path folder, int members) {
-        this.children = children;
-        this.jars = new ComparedServerJars(children, NAME, folder, NAME);
+        super(children, NAME, folder, NAME);
         this.members = members;
-    }
-
-    @Override
-    public String name() {
-        return NAME;
-    }
-
-    @Override
-    public String version() throws IOException, InterruptedException {
-        return jars.version();
     }
 
     /** Each member compiles the same code, and they share the cores. */
@@ -83,7 +70,7 @@ final class HazelcastLauncher implements BenchServerProvider {
         List<String> javaOptions = new ArrayList<>(JAVA_OPTIONS);
         javaOptions.add("-Dhazelcast.config=" + file);
         javaOptions.addAll(options.javaOptions());
-        return children.start(jars.java(javaOptions, "com.hazelcast.core.server.HazelcastMemberStarter"));
+        return children.start(java(javaOptions, "com.hazelcast.core.server.HazelcastMemberStarter"));
     }
 
     private static String settings(int port, List<Integer> ports) {

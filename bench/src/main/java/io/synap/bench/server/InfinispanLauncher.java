@@ -4,7 +4,6 @@ import io.synap.bench.system.ChildProcessRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,41 +11,22 @@ import java.util.List;
  * Infinispan's RESP endpoint with a local cache in memory. Its jars have no main class, so the JVM runs one from a
  * source file. Thread-safe.
  */
-final class InfinispanLauncher implements BenchServerProvider {
+final class InfinispanLauncher extends JarServerLauncher {
     static final String NAME = "infinispan";
 
     private static final String MAIN = "InfinispanMain.java";
 
-    private final ChildProcessRegistry children;
-    private final ComparedServerJars jars;
-
     InfinispanLauncher(ChildProcessRegistry children, Path folder) {
-        this.children = children;
-        this.jars = new ComparedServerJars(children, NAME, folder, "infinispan-server-resp");
-    }
-
-    @Override
-    public String name() {
-        return NAME;
-    }
-
-    @Override
-    public String version() throws IOException, InterruptedException {
-        return jars.version();
-    }
-
-    @Override
-    public Duration warmUp() {
-        return Duration.ofSeconds(12);
+        super(children, NAME, folder, "infinispan-server-resp");
     }
 
     @Override
     public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
         int port = FreePort.find();
-        Path main = Files.writeString(options.dataFolder().resolve(MAIN), ComparedServerJars.resource(MAIN + ".txt"));
+        Path main = Files.writeString(options.dataFolder().resolve(MAIN), resource(MAIN + ".txt"));
         List<String> javaOptions = new ArrayList<>(List.of("-Xmx2g"));
         javaOptions.addAll(options.javaOptions());
-        ProcessBuilder command = jars.java(javaOptions, main.toString(), Integer.toString(port));
+        ProcessBuilder command = java(javaOptions, main.toString(), Integer.toString(port));
         return BenchServer.greeting(NAME, port, children.start(command), ReadinessHandshake.RESP);
     }
 }

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** One Kafka process that is broker and KRaft controller, with its defaults except for persistence. Thread-safe. */
-final class KafkaLauncher implements BenchServerProvider {
+final class KafkaLauncher extends JarServerLauncher {
     static final String NAME = "kafka";
 
     private static final Duration FORMAT_TIMEOUT = Duration.ofMinutes(2);
@@ -24,27 +24,8 @@ final class KafkaLauncher implements BenchServerProvider {
             "-XX:InitiatingHeapOccupancyPercent=35",
             "-XX:MaxInlineLevel=15");
 
-    private final ChildProcessRegistry children;
-    private final ComparedServerJars jars;
-
     KafkaLauncher(ChildProcessRegistry children, Path folder) {
-        this.children = children;
-        this.jars = new ComparedServerJars(children, NAME, folder, "kafka_2.13");
-    }
-
-    @Override
-    public String name() {
-        return NAME;
-    }
-
-    @Override
-    public String version() throws IOException, InterruptedException {
-        return jars.version();
-    }
-
-    @Override
-    public Duration warmUp() {
-        return Duration.ofSeconds(12);
+        super(children, NAME, folder, "kafka_2.13");
     }
 
     @Override
@@ -53,7 +34,7 @@ final class KafkaLauncher implements BenchServerProvider {
         String file = Files.writeString(
                         options.dataFolder().resolve("server.properties"), settings(options, port, FreePort.find()))
                 .toString();
-        var _ = children.start(jars.java(
+        var _ = children.start(java(
                         List.of("-XX:TieredStopAtLevel=1"),
                         "kafka.tools.StorageTool",
                         "format",
@@ -64,7 +45,7 @@ final class KafkaLauncher implements BenchServerProvider {
                 .awaitSuccess("formatting Kafka's folder", FORMAT_TIMEOUT);
         List<String> javaOptions = new ArrayList<>(JAVA_OPTIONS);
         javaOptions.addAll(options.javaOptions());
-        ChildProcess child = children.start(jars.java(javaOptions, "kafka.Kafka", file));
+        ChildProcess child = children.start(java(javaOptions, "kafka.Kafka", file));
         return BenchServer.greeting(NAME, port, child, ReadinessHandshake.KAFKA);
     }
 

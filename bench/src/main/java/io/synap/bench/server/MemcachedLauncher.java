@@ -6,18 +6,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /** memcached with its defaults, but with enough memory to evict nothing. It has no persistence. Thread-safe. */
-final class MemcachedLauncher implements BenchServerProvider {
+record MemcachedLauncher(ChildProcessRegistry children, Path program) implements BenchServerProvider {
     static final String NAME = "memcached";
 
     private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(10);
-
-    private final ChildProcessRegistry children;
-    private final String program;
-
-    MemcachedLauncher(ChildProcessRegistry children, Path program) {
-        this.children = children;
-        this.program = program.toString();
-    }
 
     @Override
     public String name() {
@@ -28,7 +20,7 @@ final class MemcachedLauncher implements BenchServerProvider {
     public String version() throws IOException, InterruptedException {
         return String.join(
                 " ",
-                children.start(new ProcessBuilder(program, "--version"))
+                children.start(new ProcessBuilder(program.toString(), "--version"))
                         .awaitSuccess("memcached --version", VERSION_TIMEOUT));
     }
 
@@ -37,7 +29,7 @@ final class MemcachedLauncher implements BenchServerProvider {
         int port = FreePort.find();
         // It runs as root only if it is told a user; other users cannot change theirs.
         ProcessBuilder command = new ProcessBuilder(
-                program,
+                program.toString(),
                 "--listen=127.0.0.1",
                 "--port=" + port,
                 "--udp-port=0",

@@ -3,18 +3,14 @@ package io.synap.bench.server;
 import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 
 /** Reads Synap's {@code /metrics}. Thread-safe, no state. */
 final class MetricsScraper {
-
     private MetricsScraper() {}
 
     /** The value of the line that starts with the series' name and labels. */
     static double value(int httpPort, String series) throws IOException {
-        try (var in = new BenchHttpClient(httpPort).open("/metrics")) {
-            return parse(new String(in.readAllBytes(), StandardCharsets.UTF_8), series);
-        }
+        return parse(new BenchHttpClient(httpPort).text("/metrics"), series);
     }
 
     static double parse(String page, String series) {

@@ -11,18 +11,10 @@ import java.util.List;
  * NATS, with JetStream if the row has persistence. JetStream stores its data in the row's folder. It syncs its files every two minutes,
  * whatever the row requires, because the measured versions have no other option. Thread-safe.
  */
-public final class NatsLauncher implements BenchServerProvider {
+public record NatsLauncher(ChildProcessRegistry children, Path program) implements BenchServerProvider {
     public static final String PROGRAM = "nats-server";
 
     private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(10);
-
-    private final ChildProcessRegistry children;
-    private final Path program;
-
-    public NatsLauncher(ChildProcessRegistry children, Path program) {
-        this.children = children;
-        this.program = program;
-    }
 
     @Override
     public String name() {

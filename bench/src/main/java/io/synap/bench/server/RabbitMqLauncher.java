@@ -16,8 +16,10 @@ import java.util.regex.Pattern;
  * RabbitMQ with its defaults. Everything that it would share with another node on this machine is separate: ports,
  * folders, cookie, and Erlang's name server epmd, which Erlang would otherwise start automatically and leave running.
  * Durability depends on the queues and messages, so the row's persistence does not affect the server. Thread-safe.
+ *
+ * @param members how many nodes form a cluster; the load goes to the first one
  */
-public final class RabbitMqLauncher implements BenchServerProvider {
+record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members) implements BenchServerProvider {
     static final String PROGRAM = "rabbitmq-server";
     private static final String NAME_SERVER = "epmd";
 
@@ -27,17 +29,6 @@ public final class RabbitMqLauncher implements BenchServerProvider {
 
     /** The ports of one node: AMQP, Erlang distribution, and its name server. */
     record Ports(int amqp, int distribution, int names) {}
-
-    private final ChildProcessRegistry children;
-    private final Path program;
-    private final int members;
-
-    /** @param members how many nodes form a cluster; the load goes to the first one */
-    public RabbitMqLauncher(ChildProcessRegistry children, Path program, int members) {
-        this.program = program;
-        this.children = children;
-        this.members = members;
-    }
 
     @Override
     public String name() {

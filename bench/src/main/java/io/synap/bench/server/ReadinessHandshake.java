@@ -1,10 +1,8 @@
 package io.synap.bench.server;
 
+import io.synap.bench.load.LoopbackSockets;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 
 /**
  * How to check that a server without RESP is ready: the bytes that a client must send, and the first bytes of the
@@ -33,12 +31,9 @@ record ReadinessHandshake(String sent, String expected) {
 
     /** False if the server accepts the connection but answers something else, or nothing. */
     boolean heard(int port) throws IOException {
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), TIMEOUT_MILLIS);
+        try (Socket socket = LoopbackSockets.socket(port)) {
             socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.getOutputStream().write(sent.getBytes(StandardCharsets.ISO_8859_1));
-            byte[] first = socket.getInputStream().readNBytes(expected.length());
-            return new String(first, StandardCharsets.ISO_8859_1).equals(expected);
+            return LoopbackSockets.exchange(socket, sent, expected.length()).equals(expected);
         }
     }
 }

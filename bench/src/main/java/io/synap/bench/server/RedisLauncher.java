@@ -8,29 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Redis, or a server that takes its options, with its defaults, except for persistence. Thread-safe. */
-public final class RedisLauncher implements BenchServerProvider {
+public record RedisLauncher(ChildProcessRegistry children, String name, Path program) implements BenchServerProvider {
     public static final String NAME = "redis";
     public static final String PROGRAM = "redis-server";
 
     private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(10);
 
-    private final ChildProcessRegistry children;
-    private final String name;
-    private final Path program;
-
     public RedisLauncher(ChildProcessRegistry children) {
         this(children, NAME, Path.of(PROGRAM));
-    }
-
-    RedisLauncher(ChildProcessRegistry children, String name, Path program) {
-        this.children = children;
-        this.name = name;
-        this.program = program;
-    }
-
-    @Override
-    public String name() {
-        return name;
     }
 
     /** It has no compiler; only its memory and the CPU's caches get warm. */

@@ -1,6 +1,5 @@
 package io.synap.bench.server;
 
-import io.synap.bench.load.RespClient;
 import io.synap.bench.system.ChildProcess;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -96,16 +95,12 @@ public final class RestartableSynapNode implements AutoCloseable {
     }
 
     static boolean leads(BenchServer server) throws IOException {
-        try (RespClient client = server.connect()) {
-            return "master".equals(client.info("replication").get("role"));
-        }
+        return "master".equals(server.info("replication").get("role"));
     }
 
     /** The memory for stored data. */
     public long dataBytes() throws IOException {
-        try (RespClient client = server().connect()) {
-            return Long.parseLong(Objects.requireNonNull(client.info("memory").get("used_memory")));
-        }
+        return Long.parseLong(Objects.requireNonNull(server().info("memory").get("used_memory")));
     }
 
     /** Sockets count too. */

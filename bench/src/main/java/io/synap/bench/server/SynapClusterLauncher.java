@@ -8,19 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Starts a Raft cluster of Synap servers. The load goes to their leader. Thread-safe. */
-public final class SynapClusterLauncher implements BenchServerProvider {
-    private final ChildProcessRegistry children;
-    private final Path home;
-    private final List<String> settings;
-    private final int members;
-
-    public SynapClusterLauncher(ChildProcessRegistry children, Path home, List<String> settings, int members) {
-        this.children = children;
-        this.home = home;
-        this.settings = List.copyOf(settings);
-        this.members = members;
-    }
-
+public record SynapClusterLauncher(ChildProcessRegistry children, Path home, List<String> settings, int members)
+        implements BenchServerProvider {
     @Override
     public String name() {
         return SynapLauncher.NAME;

@@ -10,22 +10,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
-/** A Synap server, started with the launcher as a user would do. Thread-safe. */
-public final class SynapLauncher implements BenchServerProvider {
+/**
+ * A Synap server, started with the launcher as a user would do. Thread-safe.
+ *
+ * @param settings used for every start, as {@code path=value}
+ */
+public record SynapLauncher(ChildProcessRegistry children, Path home, List<String> settings)
+        implements BenchServerProvider {
     public static final String NAME = "synap";
-
-    private final ChildProcessRegistry children;
-    private final Path home;
-    private final List<String> settings;
-
-    /**
-     * @param settings used for every start, as {@code path=value}
-     */
-    public SynapLauncher(ChildProcessRegistry children, Path home, List<String> settings) {
-        this.children = children;
-        this.home = home;
-        this.settings = List.copyOf(settings);
-    }
 
     @Override
     public String name() {

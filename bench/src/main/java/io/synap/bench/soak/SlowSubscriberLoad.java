@@ -1,5 +1,6 @@
 package io.synap.bench.soak;
 
+import io.synap.bench.load.LoopbackSockets;
 import io.synap.client.SynapClient;
 import io.synap.client.live.Live;
 import io.synap.client.pubsub.SubscribeOptions;
@@ -7,7 +8,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -78,9 +78,8 @@ final class SlowSubscriberLoad implements SoakLoad, AutoCloseable {
         socket.setReceiveBufferSize(SOCKET_BUFFER_BYTES);
         socket.setSoTimeout((int) SoakContext.DEADLINE.toMillis());
         socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         String expected = List.of("*3\r\n", "HTTP/1.1 200", "HTTP/1.1 101").get(kind);
-        String answer = new String(socket.getInputStream().readNBytes(expected.length()), StandardCharsets.US_ASCII);
+        String answer = LoopbackSockets.exchange(socket, request, expected.length());
         if (!answer.equals(expected)) {
             throw new IOException("a subscription was answered with '" + answer + "'");
         }

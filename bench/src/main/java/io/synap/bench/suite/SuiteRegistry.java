@@ -2,29 +2,59 @@ package io.synap.bench.suite;
 
 import io.synap.bench.broker.AmqpQueueClient;
 import io.synap.bench.broker.BrokerClient;
-import io.synap.bench.broker.JetStreamQueueClient;
-import io.synap.bench.broker.JetStreamStreamClient;
+import io.synap.bench.broker.JetStreamClient;
 import io.synap.bench.broker.KafkaStreamClient;
 import io.synap.bench.broker.KeyWriteClient;
 import io.synap.bench.broker.KvConnection.Protocol;
 import io.synap.bench.broker.RedisListClient;
 import io.synap.bench.broker.RespStreamClient;
 import io.synap.bench.broker.SynapQueueClient;
-import io.synap.bench.client.LettuceDriver;
-import io.synap.bench.client.SynapDriver;
-import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkTarget;
 import io.synap.bench.harness.WorkloadSettings;
+import io.synap.bench.load.LoadProtocol;
 import io.synap.bench.pubsub.NatsDialect;
+import io.synap.bench.pubsub.PubSubDialect;
+import io.synap.bench.pubsub.PubSubTopology;
 import io.synap.bench.pubsub.RespDialect;
 import io.synap.bench.report.BenchmarkSuite;
-import io.synap.bench.row.BenchmarkCatalogue;
+import io.synap.bench.row.ApiBenchmarkContext;
+import io.synap.bench.row.ApiBenchmarkScripts;
+import io.synap.bench.row.BrokerThroughputBenchmark;
+import io.synap.bench.row.BrokerThroughputBenchmark.Spec;
 import io.synap.bench.row.ClientLibraryBenchmark;
+import io.synap.bench.row.ClusterKvBenchmark;
+import io.synap.bench.row.CollectionsBenchmark;
 import io.synap.bench.row.FanoutBenchmark;
+import io.synap.bench.row.FeatureOverheadBenchmark;
+import io.synap.bench.row.FullSyncBenchmark;
+import io.synap.bench.row.HttpBenchmark;
+import io.synap.bench.row.IdleClusterBenchmark;
+import io.synap.bench.row.IdleServerBenchmark;
+import io.synap.bench.row.IdleWebSocketBenchmark;
+import io.synap.bench.row.KeyMemoryBenchmark;
+import io.synap.bench.row.KeyspaceGrowthBenchmark;
 import io.synap.bench.row.KvStoresBenchmark;
+import io.synap.bench.row.KvStoresBenchmark.Store;
+import io.synap.bench.row.LatencyBenchmark;
+import io.synap.bench.row.LiveTailBenchmark;
+import io.synap.bench.row.LogVolumeBenchmark;
+import io.synap.bench.row.MemorySizingBenchmark;
+import io.synap.bench.row.MessageMemoryBenchmark;
+import io.synap.bench.row.MonitoringOverheadBenchmark;
+import io.synap.bench.row.PatternMiningBenchmark;
+import io.synap.bench.row.QueueDepthBenchmark;
+import io.synap.bench.row.QueueDrainBenchmarks;
+import io.synap.bench.row.ReplicationLagBenchmark;
+import io.synap.bench.row.ReplicationOverheadBenchmark;
+import io.synap.bench.row.RestartBenchmark;
+import io.synap.bench.row.RoomFanoutBenchmark;
+import io.synap.bench.row.SlowReplicaBenchmark;
+import io.synap.bench.row.SnapshotLatencyBenchmark;
+import io.synap.bench.row.ThroughputBenchmark;
+import io.synap.bench.row.ThroughputBenchmark.Work;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.ComparedServerSelection;
-import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,11 +66,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /**
- * The registry of suites, for {@code --suite} and for the subcommands. A further suite is an entry here and the text of
- * its method in {@link BenchmarkSuite}. A further row is an entry in {@link BenchmarkCatalogue}. Thread-safe, no state.
+ * The list of all suites and their rows, for {@code --suite} and for the subcommands. A further suite is an entry here
+ * and the text of its method in {@link BenchmarkSuite}. Thread-safe, no state.
  */
 public final class SuiteRegistry {
     /**
@@ -50,29 +80,15 @@ public final class SuiteRegistry {
      * @param usual the default sizes
      * @param quick those with {@code --quick}
      */
-    public record Entry(
-            BenchmarkSuite suite, String summary, Sizes usual, Sizes quick, Function<SuiteServers, Plan> planner) {
+    public record Entry(BenchmarkSuite suite, String summary, Sizes usual, Sizes quick, Consumer<SuitePlan> planner) {
         public String name() {
             return suite.id();
         }
 
-        /** The names of its rows, in the order of measurement. */
-        List<String> rows(ChildProcessRegistry children, SuiteServers.Ours ours) {
-            return List.copyOf(planner.apply(new SuiteServers(children, ours, ComparedServerSelection.NONE))
-                    .rows()
-                    .keySet());
-        }
-
-        /** Those that {@code --suite} measures without {@code --rows}. */
-        List<String> usualRows(ChildProcessRegistry children, SuiteServers.Ours ours) {
-            return planner
-                    .apply(new SuiteServers(children, ours, ComparedServerSelection.NONE))
-                    .rows()
-                    .values()
-                    .stream()
-                    .filter(BenchmarkRow::usual)
-                    .map(BenchmarkRow::name)
-                    .toList();
+        SuitePlan plan(ChildProcessRegistry children, SuitePlan.Ours ours, ComparedServerSelection peers) {
+            SuitePlan plan = new SuitePlan(children, ours, peers);
+            planner.accept(plan);
+            return plan;
         }
 
         WorkloadSettings settings(SuiteRunOptions request) {
@@ -91,9 +107,6 @@ public final class SuiteRegistry {
 
     /** See {@link SuiteRunOptions}. */
     public record Sizes(long keys, int seconds) {}
-
-    /** The rows of a suite, and the servers of their stage. */
-    public record Plan(BenchServerProvider ours, List<BenchServerProvider> theirs, Map<String, BenchmarkRow> rows) {}
 
     private static final int MEMBERS = 3;
 
@@ -115,14 +128,13 @@ public final class SuiteRegistry {
                     "Millions of keys, compared with Redis and Valkey: growth, restarts, snapshots.",
                     KEYS,
                     QUICK_KEYS,
-                    suiteServers -> new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.size())),
+                    SuiteRegistry::size),
             new Entry(
                     BenchmarkSuite.COLLECTIONS,
                     "Hashes, lists, sets, sorted sets and scripts, compared with Redis and Valkey.",
                     KEYS,
                     QUICK_KEYS,
-                    suiteServers ->
-                            new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.collections())),
+                    SuiteRegistry::collections),
             new Entry(
                     BenchmarkSuite.QUEUE,
                     "Queues, compared with RabbitMQ, Redis lists and NATS JetStream.",
@@ -146,13 +158,13 @@ public final class SuiteRegistry {
                     "GET and PUT over HTTP, beside the GET of Redis and Valkey.",
                     new Sizes(0, 0),
                     new Sizes(0, 0),
-                    suiteServers -> new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.http())),
+                    SuiteRegistry::http),
             new Entry(
                     BenchmarkSuite.WEBSOCKET,
                     "WebSockets: a room with many subscribers, idle connections, a queue.",
                     new Sizes(0, 5),
                     new Sizes(0, 2),
-                    suiteServers -> new Plan(suiteServers.ours(), List.of(), BenchmarkCatalogue.webSocket())),
+                    SuiteRegistry::webSocket),
             new Entry(
                     BenchmarkSuite.CLIENT,
                     "The Java client compared with Lettuce, both on a Synap server, and a worker on a queue.",
@@ -165,20 +177,19 @@ public final class SuiteRegistry {
                             + " measurements.",
                     new Sizes(0, 10),
                     new Sizes(0, 2),
-                    suiteServers -> new Plan(suiteServers.ours(), List.of(), BenchmarkCatalogue.scaling())),
+                    SuiteRegistry::scaling),
             new Entry(
                     BenchmarkSuite.REPLICA,
                     "Replicas, compared with Redis: lag and cost.",
                     REPLICAS,
                     QUICK_REPLICAS,
-                    suiteServers ->
-                            new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.replica())),
+                    SuiteRegistry::replica),
             new Entry(
                     BenchmarkSuite.SYNC,
                     "Replicas that are behind, compared with Redis: a copy of all data, a slow replica.",
                     REPLICAS,
                     QUICK_REPLICAS,
-                    suiteServers -> new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.sync())),
+                    SuiteRegistry::sync),
             new Entry(
                     BenchmarkSuite.CLUSTER,
                     "Three members, compared with a single server, and with three nodes of etcd, RabbitMQ and"
@@ -191,14 +202,13 @@ public final class SuiteRegistry {
                     "Log analysis, API monitoring and jobs, over HTTP.",
                     new Sizes(1_000_000, 0),
                     new Sizes(40_000, 0),
-                    suiteServers -> new Plan(suiteServers.ours(), List.of(), BenchmarkCatalogue.logs())),
+                    SuiteRegistry::logs),
             new Entry(
                     BenchmarkSuite.FEATURES,
                     "The cost of TLS, logins, rate limits and traces; long lists; an idle server.",
                     new Sizes(0, 0),
                     new Sizes(0, 0),
-                    suiteServers ->
-                            new Plan(suiteServers.ours(), suiteServers.likeRedis(), BenchmarkCatalogue.features())));
+                    SuiteRegistry::features));
 
     private SuiteRegistry() {}
 
@@ -218,15 +228,17 @@ public final class SuiteRegistry {
             List<String> asked,
             boolean everything,
             ChildProcessRegistry children,
-            SuiteServers.Ours ours) {
+            SuitePlan.Ours ours) {
         Set<String> usualAnywhere = new HashSet<>();
-        suites.forEach(suite -> usualAnywhere.addAll(suite.usualRows(children, ours)));
+        suites.forEach(suite -> usualAnywhere.addAll(
+                suite.plan(children, ours, ComparedServerSelection.NONE).usualRows()));
         Map<Entry, List<String>> chosen = new LinkedHashMap<>();
         Set<String> known = new LinkedHashSet<>();
         Set<String> unknown = new LinkedHashSet<>(asked);
         for (Entry suite : suites) {
-            List<String> all = suite.rows(children, ours);
-            List<String> usual = suite.usualRows(children, ours);
+            SuitePlan plan = suite.plan(children, ours, ComparedServerSelection.NONE);
+            List<String> all = List.copyOf(plan.rows().keySet());
+            List<String> usual = plan.usualRows();
             String prefix = suite.name() + ".";
             all.forEach(row -> known.add(suites.size() == 1 ? row : prefix + row));
             for (String name : asked.isEmpty() ? (everything ? all : usual) : asked) {
@@ -243,106 +255,152 @@ public final class SuiteRegistry {
         return chosen;
     }
 
-    private static Plan keys(SuiteServers suiteServers) {
-        BenchServerProvider ours = suiteServers.ours();
-        List<KvStoresBenchmark.Side> stores =
-                new ArrayList<>(List.of(new KvStoresBenchmark.Side(ours.name(), ours, Protocol.RESP, false)));
-        suiteServers
-                .likeRedis()
-                .forEach(peer -> stores.add(new KvStoresBenchmark.Side(title(peer), peer, Protocol.RESP, false)));
-        suiteServers
-                .peer("memcached")
-                .ifPresent(
-                        peer -> stores.add(new KvStoresBenchmark.Side(peer.name(), peer, Protocol.MEMCACHED, false)));
-        suiteServers
-                .peer("hazelcast")
-                .ifPresent(peer -> stores.add(new KvStoresBenchmark.Side(title(peer), peer, Protocol.HAZELCAST, true)));
-        suiteServers
-                .peer("infinispan")
-                .ifPresent(peer -> stores.add(new KvStoresBenchmark.Side(title(peer), peer, Protocol.RESP, true)));
-        return new Plan(ours, suiteServers.likeRedis(), BenchmarkCatalogue.keys(stores));
+    private static void keys(SuitePlan plan) {
+        for (int pipeline : List.of(64, 16, 1)) {
+            throughput(
+                    plan, "p" + pipeline, PersistenceMode.NONE, new Work("SET", pipeline), new Work("GET", pipeline));
+        }
+        throughput(plan, "aof", PersistenceMode.EVERYSEC, new Work("SET", 16), new Work("SET", 64));
+        throughput(plan, "always", PersistenceMode.ALWAYS, new Work("SET", 1));
+        List<BenchmarkTarget<Store>> stores = withRedis(plan, new Store(Protocol.RESP, false));
+        plan.peer("memcached").ifPresent(addTo(stores, "memcached", new Store(Protocol.MEMCACHED, false)));
+        plan.peer("hazelcast").ifPresent(addTo(stores, "Hazelcast", new Store(Protocol.HAZELCAST, true)));
+        plan.peer("infinispan").ifPresent(addTo(stores, "Infinispan", new Store(Protocol.RESP, true)));
+        plan.besideRedis()
+                .add("memory", new KeyMemoryBenchmark())
+                .add("stores", new KvStoresBenchmark(stores))
+                .add("latency", new LatencyBenchmark("latency", "GET and SET", LoadProtocol.KEYS, 25_000));
+        plan.offer(SuiteRegistry::http);
+        plan.offer(SuiteRegistry::size);
+        plan.offer(SuiteRegistry::collections);
     }
 
-    private static Plan queues(SuiteServers suiteServers) {
-        BenchServerProvider ours = suiteServers.ours();
-        List<BenchmarkTarget> entrants = entrants(ours, new SynapQueueClient());
-        suiteServers.peer("rabbitmq").ifPresent(rabbit -> {
-            entrants.add(quorum(rabbit));
-            entrants.add(new BenchmarkTarget(
-                    "RabbitMQ classic", rabbit, new AmqpQueueClient(AmqpQueueClient.Type.CLASSIC), true));
-        });
-        suiteServers
-                .likeRedis()
-                .forEach(peer ->
-                        entrants.add(new BenchmarkTarget(title(peer) + " list", peer, new RedisListClient(), true)));
-        suiteServers
-                .peer("nats")
-                .ifPresent(nats ->
-                        entrants.add(new BenchmarkTarget("NATS JetStream", nats, new JetStreamQueueClient(), false)));
-        return new Plan(ours, List.of(), BenchmarkCatalogue.queue(entrants));
+    private static void throughput(SuitePlan plan, String name, PersistenceMode persistence, Work... works) {
+        plan.add(name, new ThroughputBenchmark(name, persistence, List.of(works)));
     }
 
-    private static Plan streams(SuiteServers suiteServers) {
-        BenchServerProvider ours = suiteServers.ours();
-        List<BenchmarkTarget> entrants = entrants(ours, new RespStreamClient());
-        suiteServers
-                .likeRedis()
-                .forEach(peer -> entrants.add(new BenchmarkTarget(title(peer), peer, new RespStreamClient(), true)));
-        suiteServers
-                .peer("nats")
-                .ifPresent(nats ->
-                        entrants.add(new BenchmarkTarget("NATS JetStream", nats, new JetStreamStreamClient(), false)));
-        suiteServers
-                .peer("kafka")
-                .ifPresent(kafka -> entrants.add(new BenchmarkTarget("Kafka", kafka, new KafkaStreamClient(), true)));
-        return new Plan(ours, suiteServers.likeRedis(), BenchmarkCatalogue.stream(entrants));
+    private static void size(SuitePlan plan) {
+        plan.besideRedis()
+                .add("growth", new KeyspaceGrowthBenchmark())
+                .add("restart", new RestartBenchmark())
+                .add("snapshot", new SnapshotLatencyBenchmark());
     }
 
-    private static Plan pubSub(SuiteServers suiteServers) {
-        BenchServerProvider ours = suiteServers.ours();
-        List<FanoutBenchmark.Side> sides =
-                new ArrayList<>(List.of(new FanoutBenchmark.Side(ours.name(), ours, new RespDialect())));
-        suiteServers
-                .likeRedis()
-                .forEach(peer -> sides.add(new FanoutBenchmark.Side(title(peer), peer, new RespDialect())));
-        suiteServers
-                .peer("nats")
-                .ifPresent(nats -> sides.add(new FanoutBenchmark.Side("NATS", nats, new NatsDialect())));
-        return new Plan(ours, List.of(), BenchmarkCatalogue.pubsub(sides));
+    private static void collections(SuitePlan plan) {
+        plan.besideRedis().add("collections", new CollectionsBenchmark());
     }
 
-    private static Plan client(SuiteServers suiteServers) {
-        return new Plan(
-                suiteServers.ours(),
-                List.of(),
-                BenchmarkCatalogue.client(List.of(
-                        new ClientLibraryBenchmark.Side(SynapLauncher.NAME, SynapDriver::new),
-                        new ClientLibraryBenchmark.Side("Lettuce", LettuceDriver::plain),
-                        new ClientLibraryBenchmark.Side("Lettuce flushed", LettuceDriver::flushed))));
+    private static void queues(SuitePlan plan) {
+        List<BenchmarkTarget<BrokerClient>> targets = plan.targets(new SynapQueueClient());
+        Optional<BenchServerProvider> rabbit = plan.peer("rabbitmq");
+        rabbit.ifPresent(addTo(targets, "RabbitMQ quorum", new AmqpQueueClient(AmqpQueueClient.Type.QUORUM)));
+        rabbit.ifPresent(addTo(targets, "RabbitMQ classic", new AmqpQueueClient(AmqpQueueClient.Type.CLASSIC)));
+        for (BenchServerProvider peer : plan.likeRedis()) {
+            targets.add(new BenchmarkTarget<>(title(peer) + " list", peer, new RedisListClient()));
+        }
+        // JetStream cannot be configured to fsync before it confirms.
+        List<BenchmarkTarget<BrokerClient>> synced = List.copyOf(targets);
+        plan.peer("nats").ifPresent(addTo(targets, "NATS JetStream", JetStreamClient.QUEUE));
+        plan.add("everysec", new BrokerThroughputBenchmark("queue.everysec", Spec.QUEUE, targets))
+                .add("always", new BrokerThroughputBenchmark("queue.always", Spec.SYNCED_PUBLISH, synced))
+                .add("memory", new MessageMemoryBenchmark("queue", "messages", targets))
+                .add("depth", new QueueDepthBenchmark());
     }
 
-    private static Plan cluster(SuiteServers suiteServers) {
-        BenchServerProvider cluster = suiteServers.ours(MEMBERS);
-        List<BenchmarkTarget> keys = entrants(cluster, KeyWriteClient.resp());
-        List<BenchmarkTarget> queues = entrants(cluster, new SynapQueueClient());
-        suiteServers
-                .peer("etcd", MEMBERS)
-                .ifPresent(etcd -> keys.add(new BenchmarkTarget("etcd", etcd, KeyWriteClient.etcd(), true)));
-        suiteServers
-                .peer("hazelcast", MEMBERS)
-                .ifPresent(peer ->
-                        keys.add(new BenchmarkTarget("Hazelcast in memory", peer, KeyWriteClient.hazelcast(), false)));
-        suiteServers.peer("rabbitmq", MEMBERS).ifPresent(rabbit -> queues.add(quorum(rabbit)));
-        return new Plan(cluster, List.of(suiteServers.ours()), BenchmarkCatalogue.cluster(keys, queues));
+    private static void streams(SuitePlan plan) {
+        List<BenchmarkTarget<BrokerClient>> targets = withRedis(plan, new RespStreamClient());
+        plan.peer("nats").ifPresent(addTo(targets, "NATS JetStream", JetStreamClient.STREAM));
+        plan.peer("kafka").ifPresent(addTo(targets, "Kafka", new KafkaStreamClient()));
+        plan.besideRedis()
+                .add("append", new BrokerThroughputBenchmark("stream.append", Spec.APPEND, targets))
+                .add("read", new BrokerThroughputBenchmark("stream.read", Spec.READ, targets))
+                .add("memory", new MessageMemoryBenchmark("stream", "events", targets))
+                .add("latency", new LatencyBenchmark("stream.latency", "XADD, everysec", LoadProtocol.STREAMS, 25_000));
     }
 
-    /** A list that begins with Synap. */
-    private static List<BenchmarkTarget> entrants(BenchServerProvider ours, BrokerClient client) {
-        return new ArrayList<>(List.of(new BenchmarkTarget(ours.name(), ours, client, true)));
+    private static void pubSub(SuitePlan plan) {
+        fanout(plan, "resp-1", "1 subscriber", PubSubTopology.oneChannel(), 1);
+        fanout(plan, "resp-10", "10 subscribers", PubSubTopology.oneChannel(), 10);
+        fanout(plan, "patterns", "10 subscribers, 1 of 1,000 patterns matches", PubSubTopology.patterns(1_000), 10);
+        fanout(plan, "many-channels", "10,000 channels on a connection", PubSubTopology.channels(10_000), 1);
     }
 
-    private static BenchmarkTarget quorum(BenchServerProvider rabbit) {
-        return new BenchmarkTarget("RabbitMQ quorum", rabbit, new AmqpQueueClient(AmqpQueueClient.Type.QUORUM), true);
+    private static void fanout(SuitePlan plan, String name, String title, PubSubTopology subject, int subscribers) {
+        List<BenchmarkTarget<PubSubDialect>> targets = withRedis(plan, new RespDialect());
+        plan.peer("nats").ifPresent(addTo(targets, "NATS", new NatsDialect()));
+        plan.add(name, new FanoutBenchmark("pubsub." + name, title, subject, subscribers, targets));
+    }
+
+    private static void http(SuitePlan plan) {
+        plan.besideRedis()
+                .add("http", new HttpBenchmark())
+                .add("latency", new LatencyBenchmark("http.latency", "HTTP GET and PUT", LoadProtocol.HTTP, 10_000))
+                .add("monitor", new MonitoringOverheadBenchmark());
+    }
+
+    private static void webSocket(SuitePlan plan) {
+        plan.add("room-1000", new RoomFanoutBenchmark())
+                .add("idle-20000", new IdleWebSocketBenchmark())
+                .add("queue", QueueDrainBenchmarks::webSocket);
+    }
+
+    private static void client(SuitePlan plan) {
+        plan.add("kv", new ClientLibraryBenchmark()).add("worker", QueueDrainBenchmarks::worker);
+    }
+
+    private static void scaling(SuitePlan plan) {
+        plan.add("server", new MemorySizingBenchmark()).add("nodes", new IdleClusterBenchmark());
+    }
+
+    private static void replica(SuitePlan plan) {
+        plan.besideRedis().add("lag", new ReplicationLagBenchmark()).add("cost", new ReplicationOverheadBenchmark());
+        plan.offer(SuiteRegistry::sync);
+    }
+
+    private static void sync(SuitePlan plan) {
+        plan.besideRedis().add("sync", new FullSyncBenchmark()).add("slow", new SlowReplicaBenchmark());
+    }
+
+    private static void cluster(SuitePlan plan) {
+        plan.asCluster(MEMBERS);
+        List<BenchmarkTarget<BrokerClient>> keys = plan.targets(new KeyWriteClient(Protocol.RESP));
+        List<BenchmarkTarget<BrokerClient>> queues = plan.targets(new SynapQueueClient());
+        plan.peer("etcd", MEMBERS).ifPresent(addTo(keys, "etcd", new KeyWriteClient(Protocol.ETCD)));
+        plan.peer("hazelcast", MEMBERS)
+                .ifPresent(addTo(keys, "Hazelcast in memory", new KeyWriteClient(Protocol.HAZELCAST)));
+        plan.peer("rabbitmq", MEMBERS)
+                .ifPresent(addTo(queues, "RabbitMQ quorum", new AmqpQueueClient(AmqpQueueClient.Type.QUORUM)));
+        plan.add("set", new BrokerThroughputBenchmark("cluster.set", Spec.SET, keys))
+                .add("queue", new BrokerThroughputBenchmark("cluster.queue", Spec.QUEUE, queues))
+                .add("keys", new ClusterKvBenchmark())
+                .add("idle", new IdleServerBenchmark("cluster", false));
+    }
+
+    private static void logs(SuitePlan plan) {
+        plan.add("lines", ApiBenchmarkContext.row(LogVolumeBenchmark::measure))
+                .add("tail", ApiBenchmarkContext.row(LiveTailBenchmark::measure))
+                .add("files", ApiBenchmarkContext.row(ApiBenchmarkScripts::files))
+                .add("mine", new PatternMiningBenchmark())
+                .add("requests", ApiBenchmarkContext.row(ApiBenchmarkScripts::requests))
+                .add("jobs", ApiBenchmarkContext.row(ApiBenchmarkScripts::jobs));
+    }
+
+    private static void features(SuitePlan plan) {
+        FeatureOverheadBenchmark.ALL.forEach(row -> plan.add(row.name(), row));
+        plan.besideRedis()
+                .add("lists", ApiBenchmarkContext.row(ApiBenchmarkScripts::lists))
+                .add("idle", new IdleServerBenchmark("features", true));
+    }
+
+    /** Synap and the peers that can stand in for Redis, all with the same client. */
+    private static <C> List<BenchmarkTarget<C>> withRedis(SuitePlan plan, C client) {
+        List<BenchmarkTarget<C>> targets = plan.targets(client);
+        plan.likeRedis().forEach(peer -> targets.add(new BenchmarkTarget<>(title(peer), peer, client)));
+        return targets;
+    }
+
+    private static <C> Consumer<BenchServerProvider> addTo(List<BenchmarkTarget<C>> targets, String name, C client) {
+        return peer -> targets.add(new BenchmarkTarget<>(name, peer, client));
     }
 
     private static String title(BenchServerProvider peer) {

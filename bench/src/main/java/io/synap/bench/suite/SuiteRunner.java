@@ -17,31 +17,18 @@ import java.util.Optional;
  * Measures the rows of a suite one after another. If a row fails, the others are still measured. If a peer fails, its
  * row is measured again without it. Confined to the measuring thread.
  */
-public final class SuiteRunner {
+public record SuiteRunner(
+        ChildProcessRegistry children, SuitePlan.Ours ours, SuiteRunOptions request, PrintWriter progress) {
     /** @param versions of the peers, for the description of the machine */
     public record Outcome(List<BenchmarkRowResult> rows, String versions) {}
 
-    private final ChildProcessRegistry children;
-    private final SuiteServers.Ours ours;
-    private final SuiteRunOptions request;
-    private final PrintWriter progress;
-
-    public SuiteRunner(
-            ChildProcessRegistry children, SuiteServers.Ours ours, SuiteRunOptions request, PrintWriter progress) {
-        this.children = children;
-        this.ours = ours;
-        this.request = request;
-        this.progress = progress;
-    }
-
-    /** @param rows names from {@link SuiteRegistry.Entry#rows} */
+    /** @param rows names from {@link SuitePlan#rows} */
     public Outcome run(SuiteRegistry.Entry suite, List<String> rows, ComparedServerSelection peers)
             throws InterruptedException {
-        SuiteServers suiteServers = new SuiteServers(children, ours, peers);
-        var _ = suite.planner().apply(suiteServers);
-        suiteServers.notes().forEach(this::say);
+        SuitePlan plan = suite.plan(children, ours, peers);
+        plan.notes().forEach(this::say);
         List<String> versions = new ArrayList<>();
-        for (BenchServerProvider peer : suiteServers.used().values()) {
+        for (BenchServerProvider peer : plan.used().values()) {
             versions.add(version(peer));
         }
         List<BenchmarkRowResult> results = new ArrayList<>();
@@ -65,14 +52,12 @@ public final class SuiteRunner {
     private void measure(
             SuiteRegistry.Entry suite, String name, ComparedServerSelection peers, List<BenchmarkRowResult> results)
             throws InterruptedException {
-        SuiteServers suiteServers = new SuiteServers(children, ours, peers);
-        SuiteRegistry.Plan plan = suite.planner().apply(suiteServers);
-        BenchmarkEnvironment stage =
-                new BenchmarkEnvironment(children, plan.ours(), plan.theirs(), suite.settings(request), progress);
+        SuitePlan plan = suite.plan(children, ours, peers);
+        BenchmarkEnvironment stage = plan.environment(suite.settings(request), progress);
         BenchmarkRow row = plan.rows().get(name);
         BenchmarkRowResult result =
-                row == null ? new BenchmarkRowResult.Skipped(name, "it needs a peer") : measure(row, stage);
-        Optional<String> peer = stage.turn().filter(suiteServers.used()::containsKey);
+                row == null ? new BenchmarkRowResult.Skipped(name, "it needs a peer") : measure(name, row, stage);
+        Optional<String> peer = stage.turn().filter(plan.used()::containsKey);
         if (result instanceof BenchmarkRowResult.Failed failed && peer.isPresent()) {
             say("  " + peer.get() + " has failed, so the row is measured without it: " + failed.reason());
             measure(suite, name, peers.without(peer.get()), results);
@@ -82,19 +67,15 @@ public final class SuiteRunner {
         }
     }
 
-    private static BenchmarkRowResult measure(BenchmarkRow row, BenchmarkEnvironment stage)
+    private static BenchmarkRowResult measure(String name, BenchmarkRow row, BenchmarkEnvironment stage)
             throws InterruptedException {
-        Optional<String> obstacle = row.obstacle(stage);
-        if (obstacle.isPresent()) {
-            return new BenchmarkRowResult.Skipped(row.name(), obstacle.get());
-        }
         try {
-            return stage.measure(row);
+            return stage.measure(name, row);
         } catch (MeasurementException e) {
-            return new BenchmarkRowResult.Failed(row.name(), String.valueOf(e.getMessage()));
+            return new BenchmarkRowResult.Failed(name, String.valueOf(e.getMessage()));
         } catch (IOException | RuntimeException e) {
             // The client libraries of peers throw unchecked exceptions.
-            return new BenchmarkRowResult.Failed(row.name(), e.toString());
+            return new BenchmarkRowResult.Failed(name, e.toString());
         }
     }
 

@@ -11,10 +11,6 @@ final class JsonByteScanner {
 
     private JsonByteScanner() {}
 
-    static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
-    }
-
     /** The first position of the part between two positions; -1 if it is not found. */
     static int find(byte[] piece, byte[] bytes, int from, int to) {
         int last = to - piece.length;

@@ -1,7 +1,9 @@
 package io.synap.bench.websocket;
 
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.load.RespClient;
+import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
 import io.synap.bench.system.ServerCpuClock;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,7 +17,6 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class QueueSubscriber {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
-    private static final Duration POLL = Duration.ofMillis(2);
 
     /**
      * The parameters of the subscription.
@@ -25,15 +26,6 @@ public final class QueueSubscriber {
      * @param prefetch the maximum number of unacknowledged messages
      */
     public record Plan(int port, String path, String queue, int batch, int prefetch) {}
-
-    /**
-     * The results, measured from subscribing to the answer to the last ack.
-     *
-     * @param perSecond messages received and acknowledged per second
-     * @param serverMicros CPU time of the server per message
-     * @param generatorMicros CPU time of this process per message
-     */
-    public record Outcome(double perSecond, double serverMicros, double generatorMicros) {}
 
     private final Plan plan;
     private final Session session;
@@ -47,27 +39,21 @@ public final class QueueSubscriber {
     }
 
     /** Takes exactly this many messages, which must exist. May be called once. */
-    public Outcome take(long count, ServerCpuClock cpu) throws IOException, InterruptedException {
+    public OperationCost take(long count, ServerCpuClock cpu) throws IOException, InterruptedException {
         try (WebSocketEventLoop loop = new WebSocketEventLoop(plan.port())) {
-            CpuTimeSample before = CpuTimeSample.now(cpu);
+            CpuStopwatch watch = new CpuStopwatch(cpu);
             var _ = loop.open(plan.path(), subscribe(), session);
-            long seen = 0;
-            long seenAt = System.nanoTime();
             while (acked.getAcquire() < count) {
-                loop.pass(POLL);
-                long now = System.nanoTime();
-                if (acked.getAcquire() > seen) {
-                    seen = acked.getAcquire();
-                    seenAt = now;
-                } else if (now - seenAt > SILENCE_MAX.toNanos()) {
+                long seen = Math.min(acked.getAcquire(), count - 1);
+                if (!loop.await(() -> acked.getAcquire() > seen, SILENCE_MAX)) {
                     throw new MeasurementException("no more messages arrived after %d of %d".formatted(seen, count));
                 }
             }
-            CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
+            OperationCost cost = watch.per(count);
             if (acked.getAcquire() > count) {
                 throw new MeasurementException("more messages were received than published");
             }
-            return new Outcome(usage.perSecond(count), usage.serverMicrosEach(count), usage.generatorMicrosEach(count));
+            return cost;
         }
     }
 
@@ -80,13 +66,13 @@ public final class QueueSubscriber {
 
     /** Finds the receipts in a frame and sends them back. Confined to the loop's thread. */
     private final class Session implements BenchWebSocket.Listener {
-        private static final byte[] RECEIPT = JsonByteScanner.ascii("\"receipt\":\"");
-        private static final byte[] MESSAGES = JsonByteScanner.ascii("\"messages\":[");
-        private static final byte[] REFUSED = JsonByteScanner.ascii("\"refused\":");
-        private static final byte[] DONE = JsonByteScanner.ascii("\"done\":");
-        private static final byte[] SUBSCRIBED = JsonByteScanner.ascii("\"request_id\":\"subscribe\"");
-        private static final byte[] SUCCESS = JsonByteScanner.ascii("\"success\":true");
-        private static final byte[] ACK_END = JsonByteScanner.ascii("]}}");
+        private static final byte[] RECEIPT = RespClient.ascii("\"receipt\":\"");
+        private static final byte[] MESSAGES = RespClient.ascii("\"messages\":[");
+        private static final byte[] REFUSED = RespClient.ascii("\"refused\":");
+        private static final byte[] DONE = RespClient.ascii("\"done\":");
+        private static final byte[] SUBSCRIBED = RespClient.ascii("\"request_id\":\"subscribe\"");
+        private static final byte[] SUCCESS = RespClient.ascii("\"success\":true");
+        private static final byte[] ACK_END = RespClient.ascii("]}}");
         /** The type is within this many bytes, because the members before it are short. */
         private static final int KIND_WITHIN = 200;
 
@@ -95,9 +81,8 @@ public final class QueueSubscriber {
         private byte[] ack = new byte[1 << 14];
 
         Session(String queue) {
-            ackBegin =
-                    JsonByteScanner.ascii("{\"command\":\"queue.ack\",\"request_id\":\"ack\",\"payload\":{\"queue\":\""
-                            + queue + "\",\"receipts\":[");
+            ackBegin = RespClient.ascii("{\"command\":\"queue.ack\",\"request_id\":\"ack\",\"payload\":{\"queue\":\""
+                    + queue + "\",\"receipts\":[");
         }
 
         @Override

@@ -1,7 +1,9 @@
 package io.synap.bench.websocket;
 
-import io.synap.bench.system.CpuTimeSample;
+import io.synap.bench.load.RespClient;
+import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
 import io.synap.bench.system.ServerCpuClock;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,8 +24,8 @@ public final class RoomFanoutLoad implements AutoCloseable {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(15);
     private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
 
-    private static final byte[] MARK = JsonByteScanner.ascii("@event ");
-    private static final byte[] CONNECTED = JsonByteScanner.ascii("\"type\":\"connected\"");
+    private static final byte[] MARK = RespClient.ascii("@event ");
+    private static final byte[] CONNECTED = RespClient.ascii("\"type\":\"connected\"");
     private static final int NUMBER_DIGITS = 10;
     private static final int NANOS_DIGITS = 19;
     /** Fills the payload up to 100 bytes. */
@@ -40,11 +42,9 @@ public final class RoomFanoutLoad implements AutoCloseable {
      *
      * @param latencyNanos the time from the scheduled append to the arrival, for each delivery
      * @param lost the number of missing deliveries
-     * @param serverMicros CPU time of the server per delivery, including appends
-     * @param generatorMicros CPU time of this process per delivery
+     * @param cost per delivery, including the appends
      */
-    public record Outcome(
-            Histogram latencyNanos, long deliveries, long lost, double serverMicros, double generatorMicros) {}
+    public record Outcome(Histogram latencyNanos, long deliveries, long lost, OperationCost cost) {}
 
     private final WebSocketEventLoop loop;
     private final List<Watcher> watchers = new ArrayList<>();
@@ -117,21 +117,16 @@ public final class RoomFanoutLoad implements AutoCloseable {
         latencies = latency;
         long receivedBefore = received.getAcquire();
         long count = duration.toMillis() * eventsPerSecond / TimeUnit.SECONDS.toMillis(1);
-        CpuTimeSample before = CpuTimeSample.now(cpu);
+        CpuStopwatch watch = new CpuStopwatch(cpu);
         append(count, eventsPerSecond, appender);
         long due = count * watchers.size();
         var _ = loop.await(() -> received.getAcquire() - receivedBefore >= due, DRAIN_TIMEOUT);
-        CpuTimeSample usage = CpuTimeSample.now(cpu).since(before);
+
         long deliveries = received.getAcquire() - receivedBefore;
         if (deliveries == 0) {
             throw new MeasurementException("no event arrived");
         }
-        return new Outcome(
-                latency,
-                deliveries,
-                due - deliveries,
-                usage.serverMicrosEach(deliveries),
-                usage.generatorMicrosEach(deliveries));
+        return new Outcome(latency, deliveries, due - deliveries, watch.per(deliveries));
     }
 
     private void append(long count, int eventsPerSecond, Appender appender) throws IOException, InterruptedException {

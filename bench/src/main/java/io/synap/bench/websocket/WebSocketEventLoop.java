@@ -1,6 +1,6 @@
 package io.synap.bench.websocket;
 
-import io.synap.bench.system.MeasurementException;
+import io.synap.bench.load.LoadThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -12,11 +12,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -28,7 +25,6 @@ import java.util.function.BooleanSupplier;
 public final class WebSocketEventLoop implements AutoCloseable {
     private static final int READ_BYTES = 1 << 17;
     private static final int SOURCES = 8;
-    private static final Duration POLL = Duration.ofMillis(2);
     /**
      * The pause between two turns, so that one turn reads many frames; otherwise the server would wake this thread for
      * each frame. It is part of every measured latency.
@@ -40,16 +36,15 @@ public final class WebSocketEventLoop implements AutoCloseable {
     private final int port;
     private final Selector selector = Selector.open();
     private final List<BenchWebSocket> links = new ArrayList<>();
-    private final Thread thread;
+    private final LoadThreads reader = new LoadThreads(1);
 
     // Shared with the reading thread.
     private final Queue<PendingRegistration> newcomers = new ConcurrentLinkedQueue<>();
     private final AtomicLong pings = new AtomicLong();
-    private final CompletableFuture<Void> failure = new CompletableFuture<>();
 
     public WebSocketEventLoop(int port) throws IOException {
         this.port = port;
-        this.thread = Thread.ofPlatform().daemon().name("websockets").start(this::run);
+        var _ = reader.start(this::run);
     }
 
     /**
@@ -69,30 +64,20 @@ public final class WebSocketEventLoop implements AutoCloseable {
 
     /** Waits this long, or throws the exception of the reading thread. */
     public void pass(Duration time) throws IOException, InterruptedException {
-        try {
-            failure.get(time.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException nothingFailed) {
-            return;
-        } catch (ExecutionException e) {
-            switch (e.getCause()) {
-                case IOException io -> throw io;
-                case UncheckedIOException io -> throw io.getCause();
-                case MeasurementException unreal -> throw unreal;
-                case null, default -> throw new MeasurementException("the load failed: " + e.getCause(), e);
-            }
+        reader.pass(time);
+    }
+
+    /** Opens this many more WebSockets, which only answer pings. */
+    public void openIdle(int count, String path) throws IOException, InterruptedException {
+        for (int i = 0; i < count; i++) {
+            var _ = open(path, "", (_, _, _, _) -> {});
+            pass(Duration.ZERO);
         }
     }
 
     /** Waits for a condition that the reading thread makes true; false after a timeout. */
     public boolean await(BooleanSupplier condition, Duration timeout) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadline > 0) {
-                return false;
-            }
-            pass(POLL);
-        }
-        return true;
+        return reader.await(condition, timeout);
     }
 
     /** The number of answered pings. */
@@ -100,7 +85,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
         return pings.getAcquire();
     }
 
-    private void run() {
+    private void run() throws IOException {
         byte[] in = new byte[READ_BYTES];
         try {
             while (selector.isOpen()) {
@@ -110,8 +95,6 @@ public final class WebSocketEventLoop implements AutoCloseable {
             }
         } catch (ClosedSelectorException ended) {
             return;
-        } catch (IOException | RuntimeException e) {
-            failure.completeExceptionally(e);
         }
     }
 
@@ -145,11 +128,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
     @Override
     public void close() throws IOException {
         selector.close();
-        try {
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        reader.close();
         for (BenchWebSocket link : links) {
             link.close();
         }

@@ -75,7 +75,7 @@ class BrokerLoadGeneratorTest {
                 new BrokerLoadGenerator(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
 
         assertThat(outcome.published()).isPositive().isEqualTo(outcome.taken());
-        assertThat(outcome.perSecond()).isPositive();
+        assertThat(outcome.cost().perSecond()).isPositive();
         assertThat(outcome.confirmNanos().getTotalCount()).isPositive();
         assertThat(queue.held).hasValue(0);
         // Each publisher may have checked the limit just before the other one published, and the count is updated after
@@ -93,7 +93,7 @@ class BrokerLoadGeneratorTest {
 
         assertThat(outcome.taken()).isZero();
         assertThat(outcome.published()).isEqualTo(queue.held.get());
-        assertThat(outcome.perSecond()).isPositive();
+        assertThat(outcome.cost().perSecond()).isPositive();
     }
 
     @Test

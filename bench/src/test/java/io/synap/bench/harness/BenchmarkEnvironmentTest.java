@@ -3,7 +3,6 @@ package io.synap.bench.harness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.PerformanceTarget;
 import io.synap.bench.server.RedisLauncher;
 import io.synap.bench.system.ChildProcessRegistry;
@@ -36,12 +35,11 @@ class BenchmarkEnvironmentTest {
 
     @Test
     void valkeyHasTheTargetsOfRedisUnderItsOwnIds() {
-        SampleCollector samples = new SampleCollector();
+        SampleCollector samples = new SampleCollector("p64.set.p64.cpu", "", "", SampleCollector.Comparison.REDIS);
         for (String server : List.of("synap", "redis", "valkey", "other")) {
-            samples.add(server, "p64.set.p64.cpu", 1);
+            samples.add(server, 1);
         }
-        List<BenchmarkMetric> figures =
-                samples.forEachPeer(List.of(samples.figure("p64.set.p64.cpu", "", "", MetricDirection.LOWER)));
+        List<BenchmarkMetric> figures = samples.metrics();
 
         assertThat(figures)
                 .extracting(BenchmarkMetric::id)

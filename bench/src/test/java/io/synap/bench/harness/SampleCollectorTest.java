@@ -3,7 +3,6 @@ package io.synap.bench.harness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.PerformanceTarget;
 import io.synap.bench.report.SampleSeries;
 import io.synap.bench.server.SynapLauncher;
@@ -13,17 +12,13 @@ import org.junit.jupiter.api.Test;
 class SampleCollectorTest {
     @Test
     void everyPeerMeasuredGetsALineWithItsOwnIdAndTarget() {
-        SampleCollector samples = new SampleCollector();
-        samples.add(SynapLauncher.NAME, "queue.everysec.throughput", 500);
-        samples.add("RabbitMQ quorum", "queue.everysec.throughput", 100);
-        samples.add("NATS JetStream", "queue.everysec.throughput", 250);
+        SampleCollector samples =
+                new SampleCollector("queue.everysec.throughput", "through", "msg/s", SampleCollector.Comparison.PEERS);
+        samples.add(SynapLauncher.NAME, 500);
+        samples.add("RabbitMQ quorum", 100);
+        samples.add("NATS JetStream", 250);
 
-        List<BenchmarkMetric> figures = samples.beside(
-                List.of("RabbitMQ quorum", "RabbitMQ classic", "NATS JetStream"),
-                "queue.everysec.throughput",
-                "through",
-                "msg/s",
-                MetricDirection.HIGHER);
+        List<BenchmarkMetric> figures = samples.metrics();
 
         assertThat(figures)
                 .extracting(BenchmarkMetric::id)
@@ -37,10 +32,11 @@ class SampleCollectorTest {
 
     @Test
     void withoutPeersOnlySynapIsShown() {
-        SampleCollector samples = new SampleCollector();
-        samples.add(SynapLauncher.NAME, "queue.everysec.throughput", 500);
+        SampleCollector samples =
+                new SampleCollector("queue.everysec.throughput", "through", "msg/s", SampleCollector.Comparison.PEERS);
+        samples.add(SynapLauncher.NAME, 500);
 
-        assertThat(samples.beside(List.of(), "queue.everysec.throughput", "through", "msg/s", MetricDirection.HIGHER))
+        assertThat(samples.metrics())
                 .singleElement()
                 .extracting(BenchmarkMetric::id, BenchmarkMetric::theirs)
                 .containsExactly("queue.everysec.throughput", SampleSeries.NONE);

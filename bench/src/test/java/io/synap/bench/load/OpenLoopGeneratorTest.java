@@ -85,7 +85,7 @@ class OpenLoopGeneratorTest {
 
     private OpenLoopGenerator.Outcome run(FakeRespServer server, Duration warmUp) throws IOException {
         return new OpenLoopGenerator(
-                        new OpenLoopGenerator.Plan(server.port(), RATE, 4, 1_000, 20, OpenLoopProtocol.KEYS, warmUp))
+                        new OpenLoopGenerator.Plan(server.port(), RATE, 4, 1_000, 20, LoadProtocol.KEYS, warmUp))
                 .run(window);
     }
 }

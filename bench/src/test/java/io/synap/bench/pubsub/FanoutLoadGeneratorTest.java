@@ -33,7 +33,7 @@ class FanoutLoadGeneratorTest {
         try (FakePubSubServer server = new FakePubSubServer(0)) {
             FanoutLoadGenerator.Outcome outcome = run(PubSubTopology.oneChannel(), 3, new RespDialect(), server.port());
             assertThat(outcome.deliveries()).isEqualTo(server.deliveries()).isPositive();
-            assertThat(outcome.perSecond()).isPositive();
+            assertThat(outcome.cost().perSecond()).isPositive();
         }
     }
 

@@ -37,7 +37,7 @@ class SuiteRegistryTest {
     private List<String> chosen(List<SuiteRegistry.Entry> suites, boolean everything, String... asked) {
         List<String> names = new ArrayList<>();
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            SuiteServers.Ours ours = _ -> new SynapLauncher(children, folder, List.of());
+            SuitePlan.Ours ours = _ -> new SynapLauncher(children, folder, List.of());
             SuiteRegistry.choose(suites, List.of(asked), everything, children, ours)
                     .forEach((suite, rows) -> rows.forEach(each -> names.add(suite.name() + "." + each)));
         }

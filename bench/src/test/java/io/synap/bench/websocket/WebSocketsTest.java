@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -75,8 +76,8 @@ class WebSocketsTest {
         try (TinyWebSocketServer server = new TinyWebSocketServer(
                         (client, _) -> client.frame(TinyWebSocketServer.PING, new byte[] {1, 2, 3}),
                         WebSocketsTest::nothing);
-                IdleWebSockets idle = new IdleWebSockets(server.port())) {
-            idle.connect(100, "/ws");
+                WebSocketEventLoop idle = new WebSocketEventLoop(server.port())) {
+            idle.openIdle(100, "/ws");
             while (server.pongs() < 100) {
                 idle.pass(Duration.ofMillis(1));
             }
@@ -93,7 +94,7 @@ class WebSocketsTest {
     void everyMessageOfAQueueIsAckedOnce() throws IOException, InterruptedException {
         TinyQueue queue = new TinyQueue(1);
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::nothing, queue)) {
-            QueueSubscriber.Outcome outcome = subscriber(server.port()).take(10_000, () -> 0);
+            OperationCost outcome = subscriber(server.port()).take(10_000, () -> 0);
             assertThat(outcome.perSecond()).isPositive();
             assertThat(queue.acked).hasValue(10_000);
         }

@@ -18,22 +18,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The folder with the jars of a server. If it does not exist, Maven fills it from the resource {@code NAME.xml}, a POM.
+ * Starts a server from a folder of jars. If that is missing, Maven fills it from the resource {@code NAME.xml}, a POM.
  * So the build does not depend on these jars. Thread-safe.
  */
-final class ComparedServerJars {
+abstract class JarServerLauncher implements BenchServerProvider {
     static final String NEEDS = "Maven (mvn)";
 
     private static final String COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies";
     private static final Duration RESOLVE_TIMEOUT = Duration.ofMinutes(10);
 
-    private final ChildProcessRegistry children;
+    final ChildProcessRegistry children;
     private final String name;
     private final Path folder;
     private final String jarPrefix;
 
     /** @param artifact the one whose version is that of the server */
-    ComparedServerJars(ChildProcessRegistry children, String name, Path folder, String artifact) {
+    JarServerLauncher(ChildProcessRegistry children, String name, Path folder, String artifact) {
         this.children = children;
         this.name = name;
         this.folder = folder;
@@ -49,15 +49,26 @@ final class ComparedServerJars {
     }
 
     static String resource(String file) {
-        try (InputStream in = Objects.requireNonNull(ComparedServerJars.class.getResourceAsStream(file), file)) {
+        try (InputStream in = Objects.requireNonNull(JarServerLauncher.class.getResourceAsStream(file), file)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public Duration warmUp() {
+        return Duration.ofSeconds(12);
+    }
+
     /** Resolves the jars if they are missing. */
-    String version() throws IOException, InterruptedException {
+    @Override
+    public String version() throws IOException, InterruptedException {
         if (!Files.exists(folder)) {
             resolve();
         }

@@ -4,8 +4,8 @@ import io.synap.bench.system.MeasurementException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** What an {@link OpenLoopGenerator} sends, and how its replies end. Thread-safe, no state. */
-public enum OpenLoopProtocol {
+/** The requests of a {@link PipelinedConnection}, and the framing of its replies. Thread-safe, no state. */
+public enum LoadProtocol {
     /** SET and GET over the Redis protocol. */
     KEYS,
     /** XADD only; the number of the key chooses the stream. */

@@ -1,0 +1,145 @@
+package io.synap.bench.broker;
+
+import io.nats.client.Connection;
+import io.nats.client.JetStream;
+import io.nats.client.JetStreamApiException;
+import io.nats.client.JetStreamSubscription;
+import io.nats.client.Message;
+import io.nats.client.Nats;
+import io.nats.client.Options;
+import io.nats.client.PullSubscribeOptions;
+import io.nats.client.api.AckPolicy;
+import io.nats.client.api.ConsumerConfiguration;
+import io.nats.client.api.PublishAck;
+import io.nats.client.api.RetentionPolicy;
+import io.nats.client.api.StorageType;
+import io.nats.client.api.StreamConfiguration;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** NATS JetStream with file storage, through its official Java client. A stream's subject is its name. Thread-safe, no state. */
+public enum JetStreamClient implements BrokerClient {
+    /** A work-queue stream with one durable pull consumer that all receivers share. Each message is acknowledged. */
+    QUEUE,
+    /** An event stream. Each reader is a pull consumer without acks. */
+    STREAM;
+
+    private static final String CONSUMER = "bench";
+    private static final Duration WAIT = Duration.ofMillis(100);
+    private static final long CONFIRM_TIMEOUT_SECONDS = 60;
+
+    @Override
+    public void create(int port, String name) throws IOException, InterruptedException {
+        Connection connection = connect(port);
+        try {
+            connection
+                    .jetStreamManagement()
+                    .addStream(StreamConfiguration.builder()
+                            .name(name)
+                            .subjects(name)
+                            .storageType(StorageType.File)
+                            .retentionPolicy(this == QUEUE ? RetentionPolicy.WorkQueue : RetentionPolicy.Limits)
+                            .build());
+        } catch (JetStreamApiException e) {
+            throw new MeasurementException("NATS did not create the stream: " + e.getMessage(), e);
+        } finally {
+            connection.close();
+        }
+    }
+
+    @Override
+    public long held(int port, String name) throws IOException, InterruptedException {
+        Connection connection = connect(port);
+        try {
+            return connection
+                    .jetStreamManagement()
+                    .getStreamInfo(name)
+                    .getStreamState()
+                    .getMsgCount();
+        } catch (JetStreamApiException e) {
+            throw new MeasurementException("NATS returned no information about the stream: " + e.getMessage(), e);
+        } finally {
+            connection.close();
+        }
+    }
+
+    @Override
+    public BrokerPublisher publisher(int port, String name) throws IOException, InterruptedException {
+        Connection connection = connect(port);
+        JetStream jetStream = connection.jetStream();
+        byte[] payload = BenchmarkPayload.copy();
+        List<CompletableFuture<PublishAck>> outstanding = new ArrayList<>();
+        return BrokerPublisher.over(() -> close(connection), count -> {
+            for (int i = 0; i < count; i++) {
+                outstanding.add(jetStream.publishAsync(name, payload));
+            }
+            try {
+                for (CompletableFuture<PublishAck> ack : outstanding) {
+                    ack.get(CONFIRM_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                }
+            } catch (ExecutionException | TimeoutException e) {
+                throw new MeasurementException("NATS did not confirm: " + e, e);
+            }
+            outstanding.clear();
+        });
+    }
+    /** A batch is one fetch. */
+    @Override
+    public BrokerConsumer taker(int port, String name, int batch) throws IOException, InterruptedException {
+        Connection connection = connect(port);
+        AtomicReference<JetStreamSubscription> subscription = new AtomicReference<>(subscribe(connection, name));
+        return BrokerConsumer.over(() -> close(connection), () -> {
+            List<Message> messages = subscription.get().fetch(batch, WAIT);
+            for (Message message : messages) {
+                BenchmarkPayload.require(message.getData());
+                if (this == QUEUE) {
+                    message.ack();
+                }
+            }
+            if (this == STREAM && messages.size() < batch) {
+                subscription.get().unsubscribe();
+                subscription.set(subscribe(connection, name));
+            }
+            return messages.size();
+        });
+    }
+
+    private JetStreamSubscription subscribe(Connection connection, String name) throws IOException {
+        PullSubscribeOptions.Builder options = PullSubscribeOptions.builder()
+                .configuration(ConsumerConfiguration.builder()
+                        .ackPolicy(this == QUEUE ? AckPolicy.Explicit : AckPolicy.None)
+                        .build());
+        try {
+            return connection
+                    .jetStream()
+                    .subscribe(name, (this == QUEUE ? options.durable(CONSUMER) : options).build());
+        } catch (JetStreamApiException e) {
+            throw new MeasurementException("the subscription to NATS failed: " + e.getMessage(), e);
+        }
+    }
+
+    private static Connection connect(int port) throws IOException, InterruptedException {
+        // A lost connection must fail the measurement.
+        return Nats.connect(new Options.Builder()
+                .server("nats://127.0.0.1:" + port)
+                .noReconnect()
+                .build());
+    }
+
+    private static void close(Connection connection) throws IOException {
+        try {
+            connection.close();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while closing", e);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.synap.bench.pubsub;
+
+import io.synap.bench.load.BufferedConnection;
+import io.synap.bench.load.LoopbackSockets;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+
+/** The connection of a publisher or a subscriber. It verifies all that it receives. Confined to one thread, except {@link #close}. */
+final class PubSubConnection implements Closeable {
+    private final SocketChannel channel;
+    private final PubSubDialect dialect;
+    private ByteStreamVerifier expected;
+    private long answeredInterjections;
+
+    private PubSubConnection(int port, EncodedPubSubTraffic wire, boolean subscribes) throws IOException {
+        dialect = wire.dialect();
+        expected = subscribes ? wire.pushes() : wire.answers();
+        channel = LoopbackSockets.channel(port);
+        try {
+            BufferedConnection setup = new BufferedConnection(channel.socket(), ByteOrder.BIG_ENDIAN);
+            dialect.open(setup);
+            if (subscribes) {
+                dialect.subscribe(setup, wire.subject());
+            }
+            expected.receive(setup.need(0));
+        } catch (IOException | RuntimeException e) {
+            channel.close();
+            throw e;
+        }
+    }
+    /** Its items are the answers to batches. */
+    static PubSubConnection publisher(int port, EncodedPubSubTraffic wire) throws IOException {
+        return new PubSubConnection(port, wire, false);
+    }
+    /** Its items are messages. */
+    static PubSubConnection subscriber(int port, EncodedPubSubTraffic wire) throws IOException {
+        return new PubSubConnection(port, wire, true);
+    }
+
+    void register(Selector selector, Object attachment) throws IOException {
+        channel.configureBlocking(false).register(selector, SelectionKey.OP_READ, attachment);
+    }
+    /** Replaces the expected data, and counts its items from 0. */
+    void expect(ByteStreamVerifier next) {
+        expected = next;
+        answeredInterjections = 0;
+    }
+
+    void send(ByteBuffer bytes) throws IOException {
+        while (bytes.hasRemaining()) {
+            channel.write(bytes);
+        }
+    }
+    /** Reads once into this buffer; returns the number of items so far. */
+    long receive(ByteBuffer in) throws IOException {
+        if (channel.read(in.clear()) < 0) {
+            throw new EOFException("the server closed the connection");
+        }
+        expected.receive(in.flip());
+        for (; answeredInterjections < expected.interjections(); answeredInterjections++) {
+            send(ByteBuffer.wrap(dialect.interjectionAnswer()));
+        }
+        return expected.items();
+    }
+
+    void awaitItems(long items, ByteBuffer in) throws IOException {
+        while (expected.items() < items) {
+            receive(in);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        channel.close();
+    }
+}

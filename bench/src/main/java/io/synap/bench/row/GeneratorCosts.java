@@ -1,0 +1,36 @@
+package io.synap.bench.row;
+
+import io.synap.bench.report.SampleSeries;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+
+/** The CPU time that the load generator has used beside each server, for a note. Confined to the measuring thread. */
+final class GeneratorCosts {
+    private final Map<String, List<Double>> byServer = new LinkedHashMap<>();
+
+    void add(String server, double cost) {
+        byServer.computeIfAbsent(server, _ -> new ArrayList<>()).add(cost);
+    }
+
+    double median(String server) {
+        return new SampleSeries(byServer.getOrDefault(server, List.of()))
+                .median()
+                .orElseThrow();
+    }
+
+    double least(String server) {
+        return Collections.min(byServer.getOrDefault(server, List.of()));
+    }
+    /** @param format takes the name of a server and its cost */
+    String describe(String format, ToDoubleFunction<String> cost) {
+        return byServer.keySet().stream()
+                .map(server -> String.format(Locale.ROOT, format, server, cost.applyAsDouble(server)))
+                .collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,86 @@
+package io.synap.bench.row;
+
+import io.synap.bench.broker.BrokerDestination;
+import io.synap.bench.broker.SynapQueueClient;
+import io.synap.bench.client.QueueDrainRun;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.system.OperationCost;
+import io.synap.bench.websocket.QueueSubscriber;
+import java.io.IOException;
+import java.util.DoubleSummaryStatistics;
+import java.util.function.Consumer;
+
+/** The rows in which one consumer empties a filled queue. Thread-safe, no state. */
+public final class QueueDrainBenchmarks {
+    private static final long MESSAGES = 500_000;
+    private static final int BATCH = 100;
+    private static final int WORKER_CONCURRENCY = 4;
+    private static final int WORKER_PREFETCH = 2_000;
+    private static final int SOCKET_PREFETCH = 1_000;
+    private static final String QUEUE = "bench";
+
+    private interface Drain {
+        OperationCost run(BenchServer server) throws IOException, InterruptedException;
+    }
+
+    private QueueDrainBenchmarks() {}
+    /** A worker of the Java client processes and acknowledges the messages. */
+    public static void worker(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        int messages = Math.toIntExact(stage.settings().count(MESSAGES));
+        Drain drain = server -> {
+            QueueDrainRun.Plan plan =
+                    new QueueDrainRun.Plan(server.httpPort(), QUEUE, WORKER_CONCURRENCY, WORKER_PREFETCH, BATCH);
+            return new QueueDrainRun(plan, messages).run(server::cpuMicros);
+        };
+        measure(stage, messages, drain, cost -> {
+            stage.own("client.worker.throughput", "worker: receive, handle, ack", "msg/s")
+                    .add(cost.perSecond());
+            stage.own("client.worker.client", "worker", "µs client CPU/msg").add(cost.generatorMicros());
+            stage.own("client.worker.server", "worker", "µs server CPU/msg").add(cost.serverMicros());
+            stage.say(
+                    "%,.0f msg/s, CPU of the client %.2f µs, of the server %.2f µs",
+                    cost.perSecond(), cost.generatorMicros(), cost.serverMicros());
+        });
+        stage.note(
+                "%,d messages per round; %d handlers with up to %d messages each; prefetch %,d",
+                messages, WORKER_CONCURRENCY, BATCH, WORKER_PREFETCH);
+    }
+    /** One WebSocket receives the messages in batches, and acknowledges them. */
+    public static void webSocket(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+        long messages = stage.settings().count(MESSAGES);
+        DoubleSummaryStatistics generatorMicros = new DoubleSummaryStatistics();
+        Drain drain = server -> {
+            QueueSubscriber.Plan plan =
+                    new QueueSubscriber.Plan(server.httpPort(), "/ws", QUEUE, BATCH, SOCKET_PREFETCH);
+            return new QueueSubscriber(plan).take(messages, server::cpuMicros);
+        };
+        measure(stage, messages, drain, cost -> {
+            stage.own("ws.queue.throughput", "receive, ack", "msg/s").add(cost.perSecond());
+            stage.own("ws.queue.cpu", "receive, ack", "µs CPU/msg").add(cost.serverMicros());
+            generatorMicros.accept(cost.generatorMicros());
+            stage.say(
+                    "%,.0f msg/s, %.2f µs CPU; generator %.2f µs CPU",
+                    cost.perSecond(), cost.serverMicros(), cost.generatorMicros());
+        });
+        stage.note(
+                "%,d messages per round, %d per frame, at most %,d unacknowledged; the generator's CPU: %.2f µs/msg",
+                messages, BATCH, SOCKET_PREFETCH, generatorMicros.getMin());
+    }
+
+    private static void measure(BenchmarkEnvironment stage, long messages, Drain drain, Consumer<OperationCost> keep)
+            throws IOException, InterruptedException {
+        BenchServer server = stage.startOurs(PersistenceMode.EVERYSEC);
+        BrokerDestination queue = new BrokerDestination(new SynapQueueClient(), server.port(), QUEUE).create();
+        stage.say("warming");
+        for (int round = -1; round < stage.rounds(); round++) {
+            queue.fill(messages, BrokerDestination.FILL_BATCH);
+            OperationCost cost = drain.run(server);
+            queue.requireHeld(0);
+            if (round >= 0) {
+                keep.accept(cost);
+            }
+        }
+    }
+}
