@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.BiConsumer;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
@@ -36,7 +37,8 @@ public final class CliHttpClient {
 
     private static final int DOWNLOAD_BYTES = 64 << 10;
 
-    private interface BodyReader<T> {
+    /** Reads a response. */
+    public interface BodyReader<T> {
         T read(int status, InputStream body) throws IOException;
     }
 
@@ -224,17 +226,11 @@ public final class CliHttpClient {
             CliInvocation run, HttpRequest.Builder request, String path, Duration timeout, BodyReader<T> reader) {
         ServerAddress address = ServerAddress.firstListening(run.servers());
         ClientConnectionCache.check(run.tls());
-        try (HttpClient client = HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .sslContext(run.tls().context())
-                .connectTimeout(timeout)
-                .build()) {
-            request.uri(address.http(path)).timeout(timeout);
-            HttpResponse<InputStream> response =
-                    client.send(run.login().addTo(request).build(), BodyHandlers.ofInputStream());
-            try (InputStream body = response.body()) {
-                return reader.read(response.statusCode(), body);
-            }
+        try {
+            return exchange(
+                    run.login().addTo(request.uri(address.http(path)).timeout(timeout)),
+                    run.tls().context(),
+                    reader);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw SynapClientException.of(ClientFault.INTERRUPTED);
@@ -249,6 +245,20 @@ public final class CliHttpClient {
                     isUnsent ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
                     address + ": " + failed.getMessage(),
                     failed);
+        }
+    }
+
+    /** Sends one request on a connection of its own. Its timeout, if it has one, also limits connecting. */
+    public static <T> T exchange(HttpRequest.Builder request, SSLContext tls, BodyReader<T> reader)
+            throws IOException, InterruptedException {
+        try (HttpClient client = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .sslContext(tls)
+                .build()) {
+            HttpResponse<InputStream> response = client.send(request.build(), BodyHandlers.ofInputStream());
+            try (InputStream body = response.body()) {
+                return reader.read(response.statusCode(), body);
+            }
         }
     }
 }

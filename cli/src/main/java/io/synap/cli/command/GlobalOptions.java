@@ -6,10 +6,9 @@ import io.synap.cli.output.ColorChoice;
 import io.synap.cli.output.OutputFormat;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.text.FilePaths;
-import io.synap.protocol.text.NotTextException;
 import io.synap.protocol.text.TextEncoding;
+import java.io.CharConversionException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -90,10 +89,9 @@ final class GlobalOptions {
 
     private static String key(Path file) {
         try {
-            return TextEncoding.read(Files.readAllBytes(file)).strip();
-        } catch (NotTextException binary) {
-            // Without the cause, whose message shows a part of the key.
-            throw new IllegalArgumentException("the key in " + file + " is not text");
+            return TextEncoding.readSecret(file).strip();
+        } catch (CharConversionException binary) {
+            throw new IllegalArgumentException("the key in " + file + " is not text", binary);
         } catch (IOException failed) {
             throw new IllegalArgumentException(
                     "the key in " + file + " cannot be read: " + FilePaths.reason(failed), failed);

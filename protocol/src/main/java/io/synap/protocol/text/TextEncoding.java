@@ -1,11 +1,15 @@
 package io.synap.protocol.text;
 
+import java.io.CharConversionException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /**
  * The encoding of a text file. Its first bytes show it: a byte-order mark, or the zero bytes that UTF-16 and UTF-32 put
@@ -17,6 +21,7 @@ public record TextEncoding(Charset charset) {
     /** How many bytes {@link #of} needs from the start of the text. */
     public static final int START_BYTES = 4;
 
+    private static final int SECRET_BYTES_MAX = 1 << 20;
     private static final char MARK = '\ufeff';
     private static final char REPLACEMENT = '\ufffd';
 
@@ -50,6 +55,24 @@ public record TextEncoding(Charset charset) {
     /** Decodes a whole file in the encoding that it was detected to have. */
     public static String read(byte[] file) {
         return of(file).decode(file);
+    }
+
+    /**
+     * Reads a file that holds only a secret, with its white space. No exception shows a part of the content.
+     *
+     * @throws CharConversionException if the file is not text
+     */
+    public static String readSecret(Path file) throws IOException {
+        if (Files.size(file) > SECRET_BYTES_MAX) {
+            throw new IOException("the file " + file + " is too large to hold only a secret");
+        }
+        try {
+            return read(Files.readAllBytes(file));
+        } catch (NotTextException binary) {
+            // Without the cause, whose message shows a part of the secret.
+            throw new CharConversionException(
+                    "the secret in " + file + " is not text; 'openssl rand -base64 32' makes one");
+        }
     }
 
     /**

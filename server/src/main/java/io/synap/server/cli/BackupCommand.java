@@ -1,6 +1,7 @@
 package io.synap.server.cli;
 
 import io.synap.cli.command.CliCredentials;
+import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.JsonValueParser;
 import io.synap.client.tls.TlsFiles;
@@ -12,14 +13,14 @@ import io.synap.server.config.HttpConfig;
 import io.synap.server.config.SynapConfig;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -60,6 +61,8 @@ final class BackupCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FOLDER", description = "Where the backup goes; it must not exist, or be empty.")
     private Path target = FileSystems.getDefault().getPath("");
 
+    private record Response(int status, String body) {}
+
     @Override
     public Integer call() throws Exception {
         SynapConfig config = options.load();
@@ -76,7 +79,7 @@ final class BackupCommand implements Callable<Integer> {
         Optional<Path> backup;
         try {
             address = named.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
-            backup = askServer(address, filesOf(config), "backup-" + System.currentTimeMillis());
+            backup = askServer(address, filesOf(config).context(), "backup-" + System.currentTimeMillis());
         } catch (IllegalArgumentException wrong) {
             return FatalErrorReporter.print(
                     spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ExitCodes.USAGE);
@@ -136,28 +139,16 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     /** The folder of the backup that a running server has made; empty if no server answers. */
-    private static Optional<Path> askServer(ServerAddress address, TlsFiles files, String name)
+    private static Optional<Path> askServer(ServerAddress address, SSLContext tls, String name)
             throws IOException, InterruptedException {
-        try (HttpClient client =
-                HttpClient.newBuilder().sslContext(files.context()).build()) {
-            HttpRequest.Builder request = HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name))
-                    .POST(HttpRequest.BodyPublishers.noBody());
-            HttpResponse<String> answer = send(
-                    client, CliCredentials.of(System.getenv()).addTo(request).build(), address);
-            if (answer.statusCode() == UNAUTHORIZED
-                    || (answer.statusCode() == FORBIDDEN && answer.body().contains("NO_PERMISSION"))) {
-                throw new IOException("the server at " + address
-                        + " needs a login of an administrator: set SYNAP_USER and SYNAP_PASSWORD, or SYNAP_KEY");
-            }
-            if (answer.statusCode() != 200) {
-                throw new IOException("the server at " + address + " refused: " + answer.body());
-            }
-            // The message begins with the folder, which ends with the name.
-            String message = JsonValueParser.parse(answer.body()).get("message").text();
-            message.lines()
-                    .filter(line -> line.startsWith(BackupReport.WARNING))
-                    .forEach(System.err::println);
-            return Optional.of(Path.of(message.substring(0, message.indexOf(name) + name.length())));
+        HttpRequest.Builder request = HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name))
+                .POST(HttpRequest.BodyPublishers.noBody());
+        Response answer;
+        try {
+            answer = CliHttpClient.exchange(
+                    CliCredentials.of(System.getenv()).addTo(request),
+                    tls,
+                    (status, body) -> new Response(status, new String(body.readAllBytes(), StandardCharsets.UTF_8)));
         } catch (ConnectException refused) {
             return Optional.empty();
         } catch (SSLException refused) {
@@ -166,21 +157,24 @@ final class BackupCommand implements Callable<Integer> {
                             + "; name its authority in SYNAP_CACERT, and use a name that it contains, with --server"
                             + " https://NAME:PORT",
                     refused);
-        }
-    }
-
-    private static HttpResponse<String> send(HttpClient client, HttpRequest request, ServerAddress address)
-            throws IOException, InterruptedException {
-        try {
-            return client.send(request, HttpResponse.BodyHandlers.ofString());
-        } catch (ConnectException | SSLException known) {
-            throw known;
         } catch (IOException lost) {
             throw new IOException(
                     "the server at " + address + " has not answered (" + lost.getMessage()
                             + "); name its port for HTTP with --server HOST:PORT, with TLS https://HOST:PORT",
                     lost);
         }
+        if (answer.status() == UNAUTHORIZED
+                || (answer.status() == FORBIDDEN && answer.body().contains("NO_PERMISSION"))) {
+            throw new IOException("the server at " + address
+                    + " needs a login of an administrator: set SYNAP_USER and SYNAP_PASSWORD, or SYNAP_KEY");
+        }
+        if (answer.status() != 200) {
+            throw new IOException("the server at " + address + " refused: " + answer.body());
+        }
+        // The message begins with the folder, which ends with the name.
+        String message = JsonValueParser.parse(answer.body()).get("message").text();
+        message.lines().filter(line -> line.startsWith(BackupReport.WARNING)).forEach(System.err::println);
+        return Optional.of(Path.of(message.substring(0, message.indexOf(name) + name.length())));
     }
 
     /** @param meant the data folder that the server must have */

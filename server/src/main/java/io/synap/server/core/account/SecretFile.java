@@ -1,6 +1,5 @@
 package io.synap.server.core.account;
 
-import io.synap.protocol.text.NotTextException;
 import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -16,7 +15,6 @@ import java.util.Base64;
 /** A file whose only content is a secret, such as a secret of Docker or Kubernetes. No state. */
 public final class SecretFile {
     private static final int RANDOM_BYTES = 32;
-    private static final int BYTES_MAX = 4096;
 
     private SecretFile() {}
 
@@ -29,15 +27,7 @@ public final class SecretFile {
         if (!Files.isReadable(file)) {
             throw new IOException("the file " + file + " with a secret does not exist, or may not be read");
         }
-        if (Files.size(file) > BYTES_MAX) {
-            throw new IOException("the file " + file + " is too large to hold only a secret");
-        }
-        try {
-            return checked(TextEncoding.read(Files.readAllBytes(file)), charsMin, file.toString());
-        } catch (NotTextException binary) {
-            // Without the cause, whose message shows a part of the secret.
-            throw new IOException("the secret in " + file + " is not text; 'openssl rand -base64 32' makes one");
-        }
+        return checked(TextEncoding.readSecret(file), charsMin, file.toString());
     }
 
     /**

@@ -2,6 +2,8 @@ package io.synap.server.lifecycle.network;
 
 import io.synap.extension.http.OutboundTransport;
 import io.synap.logs.ingest.source.LogSourceNetwork;
+import io.synap.protocol.text.FilePaths;
+import io.synap.protocol.text.TextEncoding;
 import io.synap.server.config.LogsConfig;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -105,8 +107,9 @@ public final class HttpAndMailSender implements OutboundTransport {
                 .setLogin(config.smtpUser().isPresent() ? LoginOption.REQUIRED : LoginOption.DISABLED);
         config.smtpUser().ifPresent(smtp::setUsername);
         if (config.smtpPasswordFile().isPresent()) {
-            smtp.setPassword(
-                    Files.readString(Path.of(config.smtpPasswordFile().get())).strip());
+            smtp.setPassword(TextEncoding.readSecret(
+                            FilePaths.of(config.smtpPasswordFile().get()))
+                    .strip());
         }
         if (config.smtpCaFile().isPresent()) {
             byte[] certificates = Files.readAllBytes(Path.of(config.smtpCaFile().get()));

@@ -9,13 +9,13 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.FilePaths;
+import io.synap.protocol.text.TextEncoding;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -102,7 +102,9 @@ final class AiHttpExchange implements OutboundTransport.Receiver {
         this.question = question;
         this.deadlineNanos = deadlineNanos;
         try {
-            key = (provider.keyFile().isEmpty() ? provider.key() : Files.readString(Path.of(provider.keyFile())))
+            key = (provider.keyFile().isEmpty()
+                            ? provider.key()
+                            : TextEncoding.readSecret(FilePaths.of(provider.keyFile())))
                     .strip();
         } catch (IOException unreadable) {
             throw misconfigured("the server cannot read the provider's key_file; correct its path or its rights");
