@@ -63,12 +63,9 @@ public final class ClientCommands {
     /**
      * Adds all commands to a root command, and sets how all commands of the line parse arguments and report errors.
      * Failures of the program's own commands go to the handler that the line had before.
+     *
+     * @param arguments if there are any, commands that they do not name may be left out
      */
-    public static void addTo(CommandLine line, CommandContext context) {
-        addTo(line, context, new String[0]);
-    }
-
-    /** As {@link #addTo(CommandLine, CommandContext)}, but may leave out commands that these arguments do not name. */
     public static void addTo(CommandLine line, CommandContext context, String... arguments) {
         CommandLine.IExecutionExceptionHandler previous = line.getExecutionExceptionHandler();
         List<String> words = List.of(arguments);

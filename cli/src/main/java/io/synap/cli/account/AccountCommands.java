@@ -63,9 +63,7 @@ public final class AccountCommands {
                         "user.list",
                         rows(
                                 "users",
-                                new TableColumns()
-                                        .column("username")
-                                        .column("enabled")
+                                new TableColumns("username", "enabled")
                                         .column("roles", "roles", AccountCommands::joined)
                                         .column("permissions", "permissions", AccountCommands::permissions)));
         users.command("show", "Show a user.", NAME).calls("user.get", result());
@@ -111,9 +109,7 @@ public final class AccountCommands {
                         "apikey.list",
                         rows(
                                 "keys",
-                                new TableColumns()
-                                        .column("id")
-                                        .column("name")
+                                new TableColumns("id", "name")
                                         .column("owner", "username")
                                         .column("expires", "expires_at")
                                         .column("from", "allowed_ips", AccountCommands::joined)
@@ -129,8 +125,7 @@ public final class AccountCommands {
                         "role.list",
                         rows(
                                 "roles",
-                                new TableColumns()
-                                        .column("name")
+                                new TableColumns("name")
                                         .column("built in", "built_in")
                                         .column("permissions", "permissions", AccountCommands::permissions)));
         roles.command("set", "Create or replace a role.", ROLE, GRANTS)

@@ -189,6 +189,11 @@ public final class CliInvocation implements Callable<Integer> {
                 .orElseGet(() -> await(client().command(name, request.make())));
     }
 
+    /** As {@link #call(String, RequestBuilder)}, for a slow command with another default time limit. */
+    public Value callWithin(Duration defaultTime, String name, RequestBuilder request) {
+        return await(client().within(deadlineOr(defaultTime)).command(name, request.make()));
+    }
+
     public static <T> T await(CompletionStage<T> stage) {
         return Caller.await(stage);
     }

@@ -3,7 +3,6 @@ package io.synap.cli.command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -18,15 +17,11 @@ public final class HelpCommand implements Callable<Integer> {
     private List<String> words = new ArrayList<>();
 
     @Spec
-    private @Nullable CommandSpec spec;
+    private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() {
-        CommandSpec known = spec;
-        if (known == null) {
-            throw new IllegalStateException("picocli did not set the command");
-        }
-        CommandLine line = known.root().commandLine();
+        CommandLine line = spec.root().commandLine();
         for (String word : words) {
             CommandLine next = line.getSubcommands().get(word);
             if (next == null) {

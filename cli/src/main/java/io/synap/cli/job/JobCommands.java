@@ -46,14 +46,7 @@ public final class JobCommands {
         CommandGroup jobs =
                 new CommandGroup("jobs", "Run jobs now or by schedules, and see their history.").add(schedules());
         jobs.command("list", "List the types of jobs.")
-                .lists(
-                        "jobs.list",
-                        new TableColumns()
-                                .column("type")
-                                .column("handler")
-                                .column("waiting")
-                                .column("running")
-                                .column("dead_letters"));
+                .lists("jobs.list", new TableColumns("type", "handler", "waiting", "running", "dead_letters"));
         jobs.command("create", "Create a type of job. The secret of a webhook is shown only here.", TYPE)
                 .with(CliParameter.choice("--handler HANDLER", "handler", "worker or webhook.", "worker", "webhook")
                         .required())
@@ -88,11 +81,7 @@ public final class JobCommands {
                 .with(CliParameter.text("--status STATUS", "status", "Only those with this status, such as dead."))
                 .lists(
                         "jobs.list_runs",
-                        new TableColumns()
-                                .column("id")
-                                .column("type")
-                                .column("status")
-                                .column("attempts")
+                        new TableColumns("id", "type", "status", "attempts")
                                 .instant("created", "created_ms")
                                 .column("last_error"));
         jobs.command("status", "Show a run with its result.", ID).calls("jobs.get_run", ResultPrinter.result());
@@ -105,11 +94,7 @@ public final class JobCommands {
                 .command("list", "List the schedules.", OF_TYPE)
                 .lists(
                         "jobs.list_schedules",
-                        new TableColumns()
-                                .column("id")
-                                .column("type")
-                                .column("cron")
-                                .column("time_zone")
+                        new TableColumns("id", "type", "cron", "time_zone")
                                 .instant("next", "next_ms")
                                 .column("last_error"));
         schedules

@@ -4,7 +4,6 @@ import static io.synap.cli.command.ResultPrinter.done;
 import static io.synap.cli.command.ResultPrinter.result;
 import static io.synap.cli.logs.LogCommands.PROJECT;
 
-import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.output.TableColumns;
@@ -18,8 +17,7 @@ final class AiCommands {
 
     static CommandGroup group() {
         CommandGroup ai = new CommandGroup("ai", "Choose and check the AI providers of projects.");
-        TableColumns available =
-                new TableColumns().column("provider").column("type").column("model");
+        TableColumns available = new TableColumns("provider", "type", "model");
         ai.command("show", "Show the providers of a project, and those of the server.", PROJECT)
                 .calls("logs.get_ai", (run, shown) -> {
                     if (!run.output().isJson()) {
@@ -40,15 +38,8 @@ final class AiCommands {
                 .calls("logs.reset_ai", done("OK"));
         ai.command("test", "Ask the providers of a project a question without logs.", PROJECT)
                 .runs(run -> result().print(
-                                run,
-                                CliInvocation.await(run.client()
-                                        .within(run.deadlineOr(LogAssistantCommands.DEADLINE))
-                                        .command("logs.test_ai", run.request().make()))));
-        TableColumns breakers = new TableColumns()
-                .column("provider")
-                .column("state")
-                .column("failures")
-                .column("last_error");
+                                run, run.callWithin(LogAssistantCommands.DEADLINE, "logs.test_ai", run.request())));
+        TableColumns breakers = new TableColumns("provider", "state", "failures", "last_error");
         ai.command("breakers", "Show the circuit breakers of the providers.")
                 .calls(
                         "logs.list_breakers",

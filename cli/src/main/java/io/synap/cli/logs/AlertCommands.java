@@ -73,9 +73,7 @@ final class AlertCommands {
         alerts.command("list", "List the alerts that are pending or firing.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.list_alerts",
-                        new TableColumns()
-                                .column("rule")
-                                .column("status")
+                        new TableColumns("rule", "status")
                                 .instant("started", "started_ms")
                                 .column("labels")
                                 .column("summary"));
@@ -95,14 +93,7 @@ final class AlertCommands {
     private static CommandGroup rules() {
         CommandGroup rules = new CommandGroup("rules", "Manage the conditions that are watched.");
         rules.command("list", "List the rules of a project.", PROJECT, LogCommands.SEARCH)
-                .lists(
-                        "logs.list_alert_rules",
-                        new TableColumns()
-                                .column("id")
-                                .column("type")
-                                .column("state")
-                                .column("firing")
-                                .column("last_error"));
+                .lists("logs.list_alert_rules", new TableColumns("id", "type", "state", "firing", "last_error"));
         rules.command("create", "Create a rule.", PROJECT, ID, KIND.required())
                 .with(RULE)
                 .calls("logs.create_alert_rule", OK);
@@ -123,14 +114,7 @@ final class AlertCommands {
     private static CommandGroup channels() {
         CommandGroup channels = new CommandGroup("channels", "Manage where notifications go.");
         channels.command("list", "List the channels of a project.", PROJECT, LogCommands.SEARCH)
-                .lists(
-                        "logs.list_channels",
-                        new TableColumns()
-                                .column("id")
-                                .column("type")
-                                .column("waiting")
-                                .column("dead_letters")
-                                .column("last_error"));
+                .lists("logs.list_channels", new TableColumns("id", "type", "waiting", "dead_letters", "last_error"));
         channels.command("create", "Create a channel. The secret of a webhook is shown only here.", PROJECT, ID)
                 .with(CliParameter.choice("--type TYPE", "type", "room, webhook or email.", "room", "webhook", "email")
                         .required())
@@ -151,8 +135,7 @@ final class AlertCommands {
         channels.command("dead", "List what a channel has not delivered.", PROJECT, ID)
                 .lists(
                         "logs.list_dead_notifications",
-                        new TableColumns()
-                                .column("message_id")
+                        new TableColumns("message_id")
                                 .instant("died", "died_ms")
                                 .column("reason")
                                 .column("error"));
@@ -169,9 +152,7 @@ final class AlertCommands {
         silences.command("list", "List the silences of a project.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.list_silences",
-                        new TableColumns()
-                                .column("id")
-                                .column("state")
+                        new TableColumns("id", "state")
                                 .instant("ends", "ends_ms")
                                 .column("matchers")
                                 .column("comment"));

@@ -33,12 +33,7 @@ final class AnalysisCommands {
 
     private static final Map.Entry<String, TableColumns> BOTTLENECKS = Map.entry(
             "bottlenecks",
-            new TableColumns()
-                    .column("count")
-                    .column("total_ms")
-                    .column("p50_ms")
-                    .column("p95_ms")
-                    .column("p99_ms")
+            new TableColumns("count", "total_ms", "p50_ms", "p95_ms", "p99_ms")
                     .column("trend", "trend", trend -> trend.get("direction"))
                     .column("name")
                     .column("template"));
@@ -70,13 +65,7 @@ final class AnalysisCommands {
                         LogCommands.DELETED)
                 .lists(
                         "logs.list_analyses",
-                        new TableColumns()
-                                .column("id")
-                                .column("name")
-                                .column("kind")
-                                .column("status")
-                                .column("records")
-                                .column("errors")
+                        new TableColumns("id", "name", "kind", "status", "records", "errors")
                                 .instant("created", "created_ms"));
         analyses.command("show", "Show an analysis with its result.", PROJECT, ID)
                 .calls("logs.get_analysis", AnalysisCommands::print);
@@ -130,12 +119,7 @@ final class AnalysisCommands {
         fields.putAll(result.members());
         fields.remove("result");
         fields.values().removeIf(Value::isNull);
-        TableColumns patterns = new TableColumns()
-                .column("count")
-                .column("level")
-                .column("category")
-                .column("severity")
-                .column("template");
+        TableColumns patterns = new TableColumns("count", "level", "category", "severity", "template");
         return LogCommands.print(
                 run, new Value.Structure(fields), List.of(Map.entry("patterns", patterns), BOTTLENECKS));
     }
@@ -143,12 +127,11 @@ final class AnalysisCommands {
     private static int printComparison(CliInvocation run, Value comparison) {
         List<Map.Entry<String, TableColumns>> tables = new ArrayList<>();
         for (String change : List.of("appeared", "vanished", "changed")) {
-            tables.add(Map.entry(
-                    change, new TableColumns().column("before").column("after").column(change, "template")));
+            tables.add(Map.entry(change, new TableColumns("before", "after").column(change, "template")));
         }
         tables.add(Map.entry(
                 "durations",
-                new TableColumns().column("factor").column("duration", "name").column("template")));
+                new TableColumns("factor").column("duration", "name").column("template")));
         return LogCommands.print(run, comparison, tables);
     }
 }

@@ -57,12 +57,7 @@ final class AnomalyCommands {
                 .with(LogReadCommands.filters())
                 .with(LIMITS)
                 .runs(run -> print(run, "logs.find_anomalies", List.of(Map.entry("findings", findings))));
-        TableColumns pairs = new TableColumns()
-                .column("support")
-                .column("confidence")
-                .column("lift")
-                .column("lag_ms")
-                .column("direction")
+        TableColumns pairs = new TableColumns("support", "confidence", "lift", "lag_ms", "direction")
                 .column("first", "first", AnomalyCommands::party)
                 .column("second", "second", AnomalyCommands::party);
         logs.command(
@@ -88,10 +83,7 @@ final class AnomalyCommands {
     }
 
     private static void addTimeline(CommandGroup logs) {
-        TableColumns sources = new TableColumns()
-                .column("source")
-                .column("name")
-                .column("records")
+        TableColumns sources = new TableColumns("source", "name", "records")
                 .column("skew_ms", "skew", skew -> skew.get("offset_ms"))
                 .column("uncertainty_ms", "skew", skew -> skew.get("uncertainty_ms"))
                 .column("method", "skew", skew -> skew.get("method"));
@@ -128,9 +120,7 @@ final class AnomalyCommands {
     }
 
     private static int print(CliInvocation run, String command, List<Map.Entry<String, TableColumns>> tables) {
-        Value result = CliInvocation.await(run.client()
-                .within(run.deadlineOr(DEADLINE))
-                .command(command, LogReadCommands.request(run, Instant.now()).make()));
+        Value result = run.callWithin(DEADLINE, command, LogReadCommands.request(run, Instant.now()));
         int code = LogCommands.print(run, result, tables);
         result.get("limits_reached").elements().forEach(each -> run.output().note(each.text()));
         return code;

@@ -66,19 +66,10 @@ final class KnowledgeCommands {
         knowledge
                 .command(
                         "list", "List the entries of a project.", PROJECT, LogCommands.SEARCH, TAG, LogCommands.DELETED)
-                .lists(
-                        "logs.knowledge.list",
-                        new TableColumns()
-                                .column("id")
-                                .column("version")
-                                .column("visibility")
-                                .column("tags")
-                                .column("title"));
+                .lists("logs.knowledge.list", new TableColumns("id", "version", "visibility", "tags", "title"));
         knowledge
                 .command("public", "List the public entries of all projects.", LogCommands.SEARCH, TAG)
-                .lists(
-                        "logs.knowledge.list_public",
-                        new TableColumns().column("id").column("tags").column("title"));
+                .lists("logs.knowledge.list_public", new TableColumns("id", "tags", "title"));
         knowledge
                 .command("show", "Show an entry.", PROJECT, ID, VERSION)
                 .calls("logs.knowledge.get", ResultPrinter.result());
@@ -86,8 +77,7 @@ final class KnowledgeCommands {
                 .command("versions", "List the versions of an entry.", PROJECT, ID)
                 .lists(
                         "logs.knowledge.versions",
-                        new TableColumns()
-                                .column("version")
+                        new TableColumns("version")
                                 .instant("updated", "updated_ms")
                                 .column("by", "updated_by")
                                 .column("title"));
@@ -152,12 +142,7 @@ final class KnowledgeCommands {
             row.put("reasons", new Value.Text(kinds));
             rows.add(new Value.Structure(row));
         }
-        new TableColumns()
-                .column("id")
-                .column("score")
-                .column("reasons")
-                .column("title")
-                .print(run.output(), rows);
+        new TableColumns("id", "score", "reasons", "title").print(run.output(), rows);
         return ExitCodes.OK;
     }
 

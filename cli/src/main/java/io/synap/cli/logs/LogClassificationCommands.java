@@ -26,14 +26,8 @@ final class LogClassificationCommands {
     static final List<String> SEVERITIES = List.of("low", "medium", "high", "critical");
 
     /** The table of a class's evidence. */
-    static final Map.Entry<String, TableColumns> EVIDENCE = Map.entry(
-            "evidence",
-            new TableColumns()
-                    .column("rule")
-                    .column("category")
-                    .column("severity")
-                    .column("weight")
-                    .column("matched"));
+    static final Map.Entry<String, TableColumns> EVIDENCE =
+            Map.entry("evidence", new TableColumns("rule", "category", "severity", "weight", "matched"));
 
     private LogClassificationCommands() {}
 
@@ -53,10 +47,7 @@ final class LogClassificationCommands {
                                 .withDefault("low"))
                 .lists(
                         "logs.list_patterns",
-                        new TableColumns()
-                                .column("id")
-                                .column("count")
-                                .column("category")
+                        new TableColumns("id", "count", "category")
                                 .column("severity", "class_severity")
                                 .column("confidence")
                                 .column("template"));

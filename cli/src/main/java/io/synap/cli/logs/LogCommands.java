@@ -51,10 +51,7 @@ public final class LogCommands {
         logs.add(AlertCommands.group()).add(AiCommands.group());
         logs.add(ShareCommands.group());
         logs.add(PatternCommands.group()).add(SourceCommands.group()).add(files());
-        TableColumns counts = new TableColumns()
-                .column("source")
-                .column("lines")
-                .column("bytes")
+        TableColumns counts = new TableColumns("source", "lines", "bytes")
                 .instant("last", "last_ms")
                 .column("formats")
                 .column("problems");
@@ -68,9 +65,7 @@ public final class LogCommands {
         projects.command("list", "List the projects.", SEARCH, DELETED)
                 .lists(
                         "logs.list_projects",
-                        new TableColumns()
-                                .column("id")
-                                .column("name")
+                        new TableColumns("id", "name")
                                 .instant("created", "created_ms")
                                 .column("description"));
         projects.command("create", "Create a project.", CliParameter.text("PROJECT", "id", ""))
@@ -98,13 +93,7 @@ public final class LogCommands {
         files.command("list", "List the files of a project, the newest first.", PROJECT, SEARCH, DELETED)
                 .lists(
                         "logs.list_files",
-                        new TableColumns()
-                                .column("id")
-                                .column("name")
-                                .column("status")
-                                .column("bytes")
-                                .column("lines")
-                                .instant("created", "created_ms"));
+                        new TableColumns("id", "name", "status", "bytes", "lines").instant("created", "created_ms"));
         files.command("show", "Show a file with the progress of its upload.", PROJECT, id)
                 .calls("logs.get_file", result());
         files.command(

@@ -62,11 +62,7 @@ final class LogSearchCommands {
                 .with(FILTERS)
                 .with(RANGE)
                 .with(CliParameter.number("-n, --limit N", "limit", "The most values; default: 10."))
-                .runs(run -> table(
-                        run,
-                        call(run, "logs.top_values"),
-                        "values",
-                        new TableColumns().column("count").column("value")));
+                .runs(run -> table(run, call(run, "logs.top_values"), "values", new TableColumns("count", "value")));
         logs.command("index", "Show how much of a project the search index has.", PROJECT)
                 .calls("logs.index_status", ResultPrinter.result());
         logs.add(saved());
@@ -79,9 +75,7 @@ final class LogSearchCommands {
                 CliParameter.text("--description TEXT", "description", "What it finds."));
         String about = "The arguments of a search, such as {\"q\":\"timeout\",\"last_ms\":3600000}.";
         saved.command("list", "List the saved searches of a project.", PROJECT, LogCommands.SEARCH)
-                .lists(
-                        "logs.list_searches",
-                        new TableColumns().column("id").column("name").column("query"));
+                .lists("logs.list_searches", new TableColumns("id", "name", "query"));
         saved.command("create", "Save a search.", PROJECT, ID, CliParameter.json("JSON", "query", about))
                 .with(texts)
                 .calls("logs.create_search", ResultPrinter.done("OK"));

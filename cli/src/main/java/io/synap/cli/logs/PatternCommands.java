@@ -31,14 +31,7 @@ final class PatternCommands {
                         CliParameter.flag("--ignored", "ignored", "List the ignored patterns."),
                         CliParameter.text("--order-by FIELD", "order_by", "Such as last_seen_ms; default: count."),
                         CliParameter.choice("--order ORDER", "order", "asc or desc.", "asc", "desc"))
-                .lists(
-                        "logs.list_patterns",
-                        new TableColumns()
-                                .column("id")
-                                .column("count")
-                                .column("severity")
-                                .column("name")
-                                .column("template"));
+                .lists("logs.list_patterns", new TableColumns("id", "count", "severity", "name", "template"));
         addFind(patterns);
         patterns.command("show", "Show a pattern with its variables and examples.", PROJECT, ID)
                 .calls("logs.get_pattern", PatternCommands::print);
@@ -87,13 +80,7 @@ final class PatternCommands {
                                 run,
                                 found,
                                 List.of(Map.entry(
-                                        "matches",
-                                        new TableColumns()
-                                                .column("id")
-                                                .column("score")
-                                                .column("count")
-                                                .column("name")
-                                                .column("template")))));
+                                        "matches", new TableColumns("id", "score", "count", "name", "template")))));
     }
 
     private static int print(CliInvocation run, Value pattern) {

@@ -41,8 +41,7 @@ final class ShareCommands {
         shares.command("list", "List the links of a project, the newest first.", PROJECT, LogCommands.SEARCH)
                 .lists(
                         "logs.list_shares",
-                        new TableColumns()
-                                .column("id")
+                        new TableColumns("id")
                                 .column("analysis", "analysis_id")
                                 .column("status")
                                 .column("views")

@@ -23,15 +23,7 @@ final class SourceCommands {
     static CommandGroup group() {
         CommandGroup sources = new CommandGroup("sources", "Manage where the server gets lines from.");
         sources.command("list", "List the sources of a project.", PROJECT, LogCommands.SEARCH, LogCommands.DELETED)
-                .lists(
-                        "logs.list_sources",
-                        new TableColumns()
-                                .column("id")
-                                .column("type")
-                                .column("state")
-                                .column("lines")
-                                .column("problems")
-                                .column("reason"));
+                .lists("logs.list_sources", new TableColumns("id", "type", "state", "lines", "problems", "reason"));
         sources.command("create", "Create a source, and start it.", PROJECT, ID)
                 .with(
                         CliParameter.choice(

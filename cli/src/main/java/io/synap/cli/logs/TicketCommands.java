@@ -41,11 +41,7 @@ final class TicketCommands {
         tickets.command("list", "List the tickets, the newest first.", PROJECT, LogCommands.SEARCH, STATUS, SEVERITY)
                 .lists(
                         "logs.list_tickets",
-                        new TableColumns()
-                                .column("id")
-                                .column("status")
-                                .column("severity")
-                                .column("author")
+                        new TableColumns("id", "status", "severity", "author")
                                 .instant("created", "created_ms")
                                 .column("title"));
         tickets.command("show", "Show a ticket with its evidence.", PROJECT, ID)

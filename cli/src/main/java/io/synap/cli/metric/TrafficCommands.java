@@ -4,7 +4,6 @@ import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
 import io.synap.cli.command.ExitCodes;
-import io.synap.cli.command.FollowOptions;
 import io.synap.cli.command.ResultPrinter;
 import io.synap.cli.output.AnsiStyle;
 import io.synap.cli.output.EventLineBuilder;
@@ -55,8 +54,7 @@ public final class TrafficCommands {
                 .with(RANGE)
                 .lists(
                         "monitor.list_countries",
-                        new TableColumns()
-                                .column("country")
+                        new TableColumns("country")
                                 .column("requests", "trafficCount")
                                 .column("share"));
         api.command(
@@ -65,22 +63,10 @@ public final class TrafficCommands {
                         PROJECT)
                 .lists(
                         "monitor.list_status",
-                        new TableColumns()
-                                .column("project")
-                                .column("folded")
-                                .column("late")
-                                .column("future")
-                                .column("lost_batches")
-                                .column("lag_ms"));
+                        new TableColumns("project", "folded", "late", "future", "lost_batches", "lag_ms"));
         api.command("watch", "Print the windows of a minute as they change.")
                 .with(FILTERS)
-                .with(FollowOptions.ALL)
-                .runs(run -> FollowOptions.print(
-                        run,
-                        "monitor.subscribe",
-                        run.request(),
-                        "watching; Ctrl-C ends it",
-                        TrafficCommands::describe));
+                .follows("monitor.subscribe", "watching; Ctrl-C ends it", TrafficCommands::describe);
         return api;
     }
 

@@ -1,21 +1,11 @@
 package io.synap.cli.output;
 
 /** Adds colors to text, or leaves it unchanged. Immutable. */
-public final class AnsiStyle {
+public record AnsiStyle(boolean isColored) {
     public static final AnsiStyle PLAIN = new AnsiStyle(false);
     public static final AnsiStyle COLORED = new AnsiStyle(true);
 
     private static final String ESCAPE = "\u001b[";
-
-    private final boolean colored;
-
-    private AnsiStyle(boolean colored) {
-        this.colored = colored;
-    }
-
-    public boolean isColored() {
-        return colored;
-    }
 
     public String bold(String text) {
         return painted("1", text);
@@ -42,6 +32,6 @@ public final class AnsiStyle {
     }
 
     private String painted(String code, String text) {
-        return colored && !text.isEmpty() ? ESCAPE + code + "m" + text + ESCAPE + "0m" : text;
+        return isColored && !text.isEmpty() ? ESCAPE + code + "m" + text + ESCAPE + "0m" : text;
     }
 }

@@ -23,6 +23,13 @@ public final class TableColumns {
     private final List<Column> columns = new ArrayList<>();
     private final List<String> flags = new ArrayList<>();
 
+    /** Begins with members whose names are their headers. */
+    public TableColumns(String... members) {
+        for (String member : members) {
+            column(member);
+        }
+    }
+
     /** A member whose name is the header. */
     public TableColumns column(String member) {
         return column(member, member);

@@ -15,11 +15,8 @@ public final class PresenceCommands {
 
     private static final CliParameter<String> ROOM = CliParameter.text("ROOM", "room", "");
 
-    private static final TableColumns MEMBERS = new TableColumns()
-            .column("member")
-            .column("info")
-            .column("connections")
-            .instant("since", "since");
+    private static final TableColumns MEMBERS =
+            new TableColumns("member", "info", "connections").instant("since", "since");
 
     private PresenceCommands() {}
 

@@ -46,8 +46,7 @@ public final class BenchmarkCommands {
                         "benchmark.list",
                         ResultPrinter.rows(
                                 "benchmarks",
-                                new TableColumns()
-                                        .column("id")
+                                new TableColumns("id")
                                         .instant("started", "started_ms")
                                         .column("status")
                                         .column("families")
@@ -86,8 +85,7 @@ public final class BenchmarkCommands {
             output.result(state);
             return ExitCodes.OK;
         }
-        new TableColumns()
-                .column("operation")
+        new TableColumns("operation")
                 .column("per second", "per_second")
                 .column("p50 ms", "p50_ms")
                 .column("p99 ms", "p99_ms")

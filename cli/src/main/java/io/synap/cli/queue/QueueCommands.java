@@ -42,11 +42,7 @@ public final class QueueCommands {
     private static final CliParameter<Boolean> NAMES_ONLY = CliParameter.flag("--names", "", "Print names only.");
 
     private static final int STATS_CALLS_MAX = 64;
-    private static final TableColumns QUEUES = new TableColumns()
-            .column("queue")
-            .column("depth")
-            .column("ready")
-            .column("delayed")
+    private static final TableColumns QUEUES = new TableColumns("queue", "depth", "ready", "delayed")
             .column("in flight", "in_flight")
             .column("dead letters", "dead_letters")
             .column("consumers")

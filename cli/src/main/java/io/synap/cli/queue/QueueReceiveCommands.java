@@ -39,9 +39,7 @@ final class QueueReceiveCommands {
     private static final CliParameter<Boolean> FOLLOW = CliParameter.flag(
             "-f, --follow", "", "Wait for more messages until interrupted, also while the server is down.");
 
-    private static final TableColumns MESSAGES = new TableColumns()
-            .column("receipt")
-            .column("priority")
+    private static final TableColumns MESSAGES = new TableColumns("receipt", "priority")
             .column("delivery", "delivery_count")
             .flag("redelivered")
             .instant("lease until", "lease_deadline_ms")

@@ -43,8 +43,7 @@ public final class ReplayCommands {
                         CliParameter.fields("--filter NAME=VALUE", "", "Such as status__gte=500; can be repeated."))
                 .lists(
                         "replay.list",
-                        new TableColumns()
-                                .column("id")
+                        new TableColumns("id")
                                 .instant("time", "time_ms")
                                 .column("method")
                                 .column("path")
@@ -81,8 +80,7 @@ public final class ReplayCommands {
         run.find(BODY)
                 .ifPresent(body -> request.text("body", Base64.getEncoder().encodeToString(run.content(body)))
                         .text("body_encoding", "base64"));
-        Value result = CliInvocation.await(
-                run.client().within(run.deadlineOr(DEADLINE)).command("replay.send", request.make()));
+        Value result = run.callWithin(DEADLINE, "replay.send", request);
         run.output().result(run.output().isJson() ? result : result.get("comparison"));
         return result.get("comparison").get("same_structure").flag() ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }

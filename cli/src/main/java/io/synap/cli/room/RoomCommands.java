@@ -52,16 +52,14 @@ public final class RoomCommands {
     private static final CliParameter<String> MEMBER =
             CliParameter.text("--member ID", "presence.member", "Join the room as this member; implies --presence.");
 
-    private static final TableColumns ROOMS = new TableColumns()
-            .column("room")
-            .column("length")
+    private static final TableColumns ROOMS = new TableColumns("room", "length")
             .column("first", "first_offset")
             .column("next", "next_offset")
             .column("bytes")
             .instant("created", "created_at")
             .instant("oldest", "oldest_event_at")
             .flag("internal");
-    private static final TableColumns EVENTS_WITH_ROOM = EventFormatter.addTo(new TableColumns().column("room"));
+    private static final TableColumns EVENTS_WITH_ROOM = EventFormatter.addTo(new TableColumns("room"));
 
     private RoomCommands() {}
 

@@ -24,31 +24,19 @@ final class SharedGroupCommands {
             CliParameter.text("--error TEXT", "error", "The reason, which is stored.");
     private static final CliParameter<List<Long>> OFFSETS = CliParameter.numbers("[OFFSET...]", "offsets", "");
 
-    private static final TableColumns GROUPS = new TableColumns()
-            .column("group")
-            .column("cursor")
-            .column("lag")
-            .column("pending")
-            .column("available")
-            .column("delayed")
+    private static final TableColumns GROUPS = new TableColumns(
+                    "group", "cursor", "lag", "pending", "available", "delayed")
             .column("dead letters", "dead_letters");
-    private static final TableColumns DELIVERIES = EventFormatter.addTo(new TableColumns()
-            .column("receipt")
+    private static final TableColumns DELIVERIES = EventFormatter.addTo(new TableColumns("receipt")
             .column("delivery", "delivery_count")
             .flag("redelivered")
             .instant("lease until", "lease_ends_at"));
-    private static final TableColumns PENDING = new TableColumns()
-            .column("offset")
-            .column("receipt")
-            .column("state")
-            .column("consumer")
+    private static final TableColumns PENDING = new TableColumns("offset", "receipt", "state", "consumer")
             .column("deliveries", "delivery_count")
             .instant("delivered", "handed_out_at")
             .instant("until", "deadline")
             .column("error", "last_error");
-    private static final TableColumns DEAD_LETTERS = new TableColumns()
-            .column("offset")
-            .column("reason")
+    private static final TableColumns DEAD_LETTERS = new TableColumns("offset", "reason")
             .instant("died", "died_at")
             .column("deliveries", "delivery_count")
             .column("error", "last_error");

@@ -22,9 +22,8 @@ public final class PerformanceCommands {
     private static final CliParameter<String> OPERATION =
             CliParameter.text("[OPERATION]", "operation", "Only this operation; default: all.");
     private static final CliParameter<String> NAME = CliParameter.text("NAME", "name", "");
-    private static final ResultPrinter BASELINES = ResultPrinter.rows(
-            "baselines",
-            new TableColumns().column("operation").column("mean_ms").column("source"));
+    private static final ResultPrinter BASELINES =
+            ResultPrinter.rows("baselines", new TableColumns("operation", "mean_ms", "source"));
 
     private PerformanceCommands() {}
 

@@ -19,21 +19,9 @@ import org.jline.utils.AttributedStyle;
 import picocli.CommandLine;
 
 /** A shell on a terminal. Confined to the thread that runs it; Ctrl-C interrupts the command that this thread runs. */
-final class InteractiveShell {
+record InteractiveShell(Terminal terminal, CommandLine commands, ClientConnectionCache connections, Path historyFile) {
     /** The maximum number of lines in the history. */
     private static final int HISTORY_LINES = 2000;
-
-    private final Terminal terminal;
-    private final CommandLine commands;
-    private final ClientConnectionCache connections;
-    private final Path historyFile;
-
-    InteractiveShell(Terminal terminal, CommandLine commands, ClientConnectionCache connections, Path historyFile) {
-        this.terminal = terminal;
-        this.commands = commands;
-        this.connections = connections;
-        this.historyFile = historyFile;
-    }
 
     /** Reads and runs lines until the user ends the shell. Returns the last exit code. */
     int run(CliOutput output, String server) {

@@ -10,13 +10,7 @@ import picocli.AutoComplete;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Completes commands and options. Thread-safe. */
-final class WordCompleter implements Completer {
-    private final CommandSpec commands;
-
-    WordCompleter(CommandSpec commands) {
-        this.commands = commands;
-    }
-
+record WordCompleter(CommandSpec commands) implements Completer {
     @Override
     public void complete(LineReader reader, ParsedLine line, List<Candidate> candidates) {
         String[] words = line.words().toArray(String[]::new);
