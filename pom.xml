@@ -749,7 +749,7 @@
         <module>tests/containers</module>
       </modules>
     </profile>
-    <!-- mvn -Pparser -pl console/parser -am process-classes: compiles the parser of logs for the console. -->
+    <!-- npm run parser, in console: compiles the log parser to JavaScript. -->
     <profile>
       <id>parser</id>
       <modules>

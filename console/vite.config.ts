@@ -5,10 +5,13 @@ import { defineConfig } from 'vitest/config';
 // put the server into a folder. Names are fixed, so that a build changes no file whose content is the same.
 const names = { entryFileNames: '[name].js', chunkFileNames: '[name].js', assetFileNames: '[name][extname]' };
 
+// `npm run parser` compiles it from the server's log parser.
+const parser = `${import.meta.dirname}/parser/target/js/parser.js`;
+
 export default defineConfig(({ mode }) => ({
   plugins: [svelte({ configFile: false, compilerOptions: { runes: true } })],
   base: './',
-  resolve: { tsconfigPaths: true },
+  resolve: { tsconfigPaths: true, alias: { './parser.js': parser } },
   experimental: { renderBuiltUrl: (file, { hostType }) => (hostType === 'html' ? `console/${file}` : undefined) },
   build: {
     outDir: '../server/src/main/resources/io/synap/server/transport/http/console',

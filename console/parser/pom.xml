@@ -52,7 +52,7 @@
               <transformers>
                 <transformer>io.synap.console.Substitution</transformer>
               </transformers>
-              <targetDirectory>${project.basedir}/../src/pages/logs/preview</targetDirectory>
+              <targetDirectory>${project.build.directory}/js</targetDirectory>
               <targetFileName>parser.js</targetFileName>
               <jsModuleType>ES2015</jsModuleType>
               <minifying>true</minifying>

@@ -13,7 +13,7 @@ const JAVA_TESTS = join(CHECKOUT, 'extensions/logs/src/test/java/io/synap/logs/p
 const LOGHUB = process.env.LOGHUB ?? join(CHECKOUT, '../shared/data/loghub');
 /** A header is settled after 500 lines. */
 const LOGHUB_LINES = process.env.LOGHUB ? Infinity : 600;
-const STALE = 'parser.js differs from the server; run: mvn -Pparser -pl console/parser -am process-classes';
+const STALE = 'parser.js differs from the server; run in console: npm run build';
 /** The year or day of a time without one depends on the clock, which can pass such a limit between the two parsers. */
 const ONCE_MORE = { retry: 1 };
 

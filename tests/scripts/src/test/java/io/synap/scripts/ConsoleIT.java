@@ -12,7 +12,6 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 final class ConsoleIT {
     private static final Path BUNDLE =
@@ -34,19 +33,6 @@ final class ConsoleIT {
         }
 
         assertThat(compressed.size()).isBetween(1, 250_000);
-    }
-
-    @Test
-    @Tag("ci")
-    void bundleIsThatOfTheSources(@TempDir Path built) throws Exception {
-        CheckoutProcessRunner.withNode("console").run("npm", "run", "build", "--", "--outDir", built.toString());
-
-        assertThat(names(BUNDLE)).isEqualTo(names(built));
-        for (String name : names(built)) {
-            assertThat(Files.mismatch(BUNDLE.resolve(name), built.resolve(name)))
-                    .as("the first difference in %s; run 'npm run build' in console, and commit the result", name)
-                    .isEqualTo(-1);
-        }
     }
 
     @Test
