@@ -125,7 +125,6 @@
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-exposition-textformats</artifactId>
       <version>${version.prometheus}</version>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>com.github.oshi</groupId>

@@ -191,6 +191,15 @@ class GrafanaDashboardsTest {
     }
 
     @Test
+    void theRegistryAcceptsEveryFamily() {
+        assertThat(List.of(
+                        scrape(),
+                        replica.ask("GET /metrics").asText(),
+                        member.ask("GET /metrics").asText()))
+                .allSatisfy(page -> assertThat(page).contains("\nsynap_metrics_failures_total 0.0\n"));
+    }
+
+    @Test
     void namesOfMetricsAreFoundInQueries() {
         assertThat(metricsOf("topk(5, sum by (le) (rate(a_total{b=\"c\"}[5m] offset 1h)) / ignoring (d) e) or up >"
                         + " 4 * 3600"))

@@ -200,8 +200,7 @@ class TracedRequestsTest {
 
     private static boolean names(String line, String family, String trace, String span) {
         return line.startsWith("synap_" + family + "_bucket{")
-                && line.contains("# {trace_id=\"" + trace)
-                && line.contains("span_id=\"" + span + "\"} ");
+                && line.contains("# {span_id=\"" + span + "\",trace_id=\"" + trace);
     }
 
     private static String openMetrics() {

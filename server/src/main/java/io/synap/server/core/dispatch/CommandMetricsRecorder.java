@@ -1,6 +1,5 @@
 package io.synap.server.core.dispatch;
 
-import io.micrometer.core.instrument.Counter;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.commandstats.CommandMetricLabels;

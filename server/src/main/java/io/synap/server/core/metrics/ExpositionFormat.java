@@ -51,17 +51,4 @@ public enum ExpositionFormat {
         }
         return 1;
     }
-
-    /** Appends the value of a label, as it is written between quotes in both formats. */
-    static void escape(String value, StringBuilder text) {
-        for (int i = 0; i < value.length(); i++) {
-            char each = value.charAt(i);
-            switch (each) {
-                case '\\' -> text.append("\\\\");
-                case '"' -> text.append("\\\"");
-                case '\n' -> text.append("\\n");
-                default -> text.append(each);
-            }
-        }
-    }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.core.metrics;
 
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.MetricCollector;
 import java.util.ArrayList;
@@ -46,14 +47,11 @@ public final class ExtensionMetricSource implements MetricSource {
 
     /** Only these metrics, for a process that is no server. */
     public String text() {
-        MetricFamilies families =
-                new MetricFamilies(ExpositionFormat.PROMETHEUS, "synap_", Map.of(), (family, cause) -> {
-                    throw new IllegalStateException(family, cause);
-                });
+        MetricFamilies families = new MetricFamilies("synap_", Map.of(), (family, cause) -> {
+            throw new IllegalStateException(family, cause);
+        });
         collect(families);
-        StringBuilder page = new StringBuilder();
-        families.writeTo(page);
-        return page.toString();
+        return PrometheusTextFormatWriter.create().toDebugString(families.snapshots());
     }
 
     @Override

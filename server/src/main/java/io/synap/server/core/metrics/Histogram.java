@@ -1,10 +1,11 @@
 package io.synap.server.core.metrics;
 
+import io.prometheus.metrics.model.snapshots.Exemplars;
 import io.synap.server.core.tracing.RequestSpan;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,7 @@ public final class Histogram {
     /** A counter for each bucket, then the sum. */
     private final CounterArray cells;
     /** For each bucket the latest value that was traced; created with the first. Guarded by this. */
-    private @Nullable Exemplar @Nullable [] exemplars;
+    private @Nullable TracedDuration @Nullable [] exemplars;
 
     private Histogram(Scale scale) {
         this.scale = scale;
@@ -80,24 +81,24 @@ public final class Histogram {
 
     /** Keeps the trace of a duration that was recorded. Thread-safe. */
     public void trace(long nanos, RequestSpan request) {
-        keep(bucketOf(nanos), Exemplar.of(nanos, request));
+        keep(bucketOf(nanos), TracedDuration.of(nanos, request));
     }
 
-    private synchronized void keep(int bucket, Exemplar traced) {
-        @Nullable Exemplar[] all = exemplars;
+    private synchronized void keep(int bucket, TracedDuration traced) {
+        @Nullable TracedDuration[] all = exemplars;
         if (all == null) {
-            all = new Exemplar[bucketCount()];
+            all = new TracedDuration[bucketCount()];
             exemplars = all;
         }
-        Exemplar known = all[bucket];
+        TracedDuration known = all[bucket];
         if (known == null || known.epochMillis() <= traced.epochMillis()) {
             all[bucket] = traced;
         }
     }
 
     /** The latest traced value in a bucket; null without one. */
-    synchronized @Nullable Exemplar exemplar(int bucket) {
-        @Nullable Exemplar[] all = exemplars;
+    private synchronized @Nullable TracedDuration exemplar(int bucket) {
+        @Nullable TracedDuration[] all = exemplars;
         return all == null ? null : all[bucket];
     }
 
@@ -107,7 +108,7 @@ public final class Histogram {
             cells.addOwned(i, other.cells.get(i));
         }
         for (int bucket = 0; bucket < bucketCount(); bucket++) {
-            Exemplar traced = other.exemplar(bucket);
+            TracedDuration traced = other.exemplar(bucket);
             if (traced != null) {
                 keep(bucket, traced);
             }
@@ -139,13 +140,14 @@ public final class Histogram {
         return bounds.length + 1;
     }
 
-    /** The upper bound of a bucket in exposed units, as text. */
-    String upperBound(int bucket) {
-        return scale.texts[bucket];
-    }
-
-    long count(int bucket) {
-        return cells.get(bucket);
+    /** The latest traced value of each bucket that has one. */
+    synchronized Exemplars exemplars() {
+        return exemplars == null
+                ? Exemplars.EMPTY
+                : Exemplars.of(Arrays.stream(exemplars)
+                        .filter(Objects::nonNull)
+                        .map(TracedDuration::toExemplar)
+                        .toList());
     }
 
     /** Its present values, in exposed units. */
@@ -182,16 +184,12 @@ public final class Histogram {
 
         private final long[] bounds;
         private final double[] exposed;
-        private final String[] texts;
 
         Scale(double unit, long... bounds) {
             this.unit = unit;
             this.bounds = bounds;
             this.exposed =
                     Arrays.stream(bounds).mapToDouble(bound -> bound / unit).toArray();
-            this.texts = Stream.concat(
-                            Arrays.stream(bounds).mapToObj(bound -> Double.toString(bound / unit)), Stream.of("+Inf"))
-                    .toArray(String[]::new);
         }
     }
 }

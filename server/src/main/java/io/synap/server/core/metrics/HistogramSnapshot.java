@@ -1,5 +1,9 @@
 package io.synap.server.core.metrics;
 
+import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
+import io.prometheus.metrics.model.snapshots.Exemplars;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.Arrays;
 
 /** The bucket counts and the sum of a histogram. Immutable. */
@@ -43,6 +47,13 @@ public final class HistogramSnapshot {
 
     public double sum() {
         return sum;
+    }
+
+    HistogramDataPointSnapshot toDataPoint(Labels labels, Exemplars exemplars) {
+        double[] upperBounds = new double[counts.length];
+        Arrays.setAll(upperBounds, this::bound);
+        return new HistogramDataPointSnapshot(
+                ClassicHistogramBuckets.of(upperBounds, counts), sum, labels, exemplars, 0);
     }
 
     public double mean() {

@@ -1,15 +1,30 @@
 package io.synap.server.core.metrics;
 
-import java.util.LinkedHashMap;
+import io.prometheus.metrics.expositionformats.TextFormatUtil;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Exemplars;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricMetadata;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.prometheus.metrics.model.snapshots.Unit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
- * Collects the metrics of one scrape as text and adds the configured prefix and labels. Confined to the scraping thread.
- * Names have no prefix here; a family without values is left out.
+ * Collects the metrics of one scrape for the Prometheus registry, and adds the configured prefix and labels. Confined to
+ * the scraping thread. Names have no prefix here; a family without values is left out.
  *
  * <p>A family that fails is reported and left out; the others are included. Several sources can add to one family.
  */
@@ -21,24 +36,15 @@ public final class MetricFamilies {
         void add(T value, String... labels);
     }
 
-    /** Writes the line or lines of one value. */
-    private interface Sample<T> {
-        void write(MetricFamilyWriter text, String labels, T value);
-    }
+    private static final String TOTAL = "_total";
 
-    private final Map<String, MetricFamilyWriter> families = new TreeMap<>();
-    private final ExpositionFormat format;
+    private final Map<String, MetricSnapshot> families = new HashMap<>();
     private final String prefix;
     private final Map<String, String> constantLabels;
     private final BiConsumer<String, Throwable> failures;
 
     /** @param failures receives the name of a failed family or source, and the reason */
-    MetricFamilies(
-            ExpositionFormat format,
-            String prefix,
-            Map<String, String> constantLabels,
-            BiConsumer<String, Throwable> failures) {
-        this.format = format;
+    MetricFamilies(String prefix, Map<String, String> constantLabels, BiConsumer<String, Throwable> failures) {
         this.prefix = prefix;
         this.constantLabels = constantLabels;
         this.failures = failures;
@@ -51,17 +57,32 @@ public final class MetricFamilies {
 
     /** Adds a value that only grows while the server runs. The name ends with {@code _total}. */
     public void counter(String name, String help, Consumer<Points<Number>> values) {
-        family(name, "counter", help, values, MetricFamilies::sum, MetricFamilyWriter::number);
+        family(
+                name,
+                values,
+                MetricFamilies::sum,
+                (labels, value) -> new CounterDataPointSnapshot(value.doubleValue(), labels, null, 0),
+                points -> new CounterSnapshot(metadata(name.substring(0, name.lastIndexOf(TOTAL)), help), points));
     }
 
     /** Adds a value that can grow and shrink. */
     public void gauge(String name, String help, Consumer<Points<Number>> values) {
-        family(name, "gauge", help, values, MetricFamilies::sum, MetricFamilyWriter::number);
+        family(
+                name,
+                values,
+                MetricFamilies::sum,
+                (labels, value) -> new GaugeDataPointSnapshot(value.doubleValue(), labels, null),
+                points -> new GaugeSnapshot(metadata(name, help), points));
     }
 
     /** Adds a distribution. An empty one is included, so that {@code rate()} counts its first value. */
     public void histogram(String name, String help, Consumer<Points<Histogram>> values) {
-        family(name, "histogram", help, values, Histogram::plus, MetricFamilyWriter::histogram);
+        family(
+                name,
+                values,
+                Histogram::plus,
+                (labels, value) -> value.distribution().toDataPoint(labels, value.exemplars()),
+                points -> histograms(name, help, points));
     }
 
     /** Adds a distribution with many label values, most of them unused. Empty ones are left out. */
@@ -78,23 +99,42 @@ public final class MetricFamilies {
 
     /** Adds a distribution with buckets of its own. */
     public void distribution(String name, String help, Consumer<Points<HistogramSnapshot>> values) {
-        family(name, "histogram", help, values, HistogramSnapshot::plus, MetricFamilyWriter::distribution);
+        family(
+                name,
+                values,
+                HistogramSnapshot::plus,
+                (labels, value) -> value.toDataPoint(labels, Exemplars.EMPTY),
+                points -> histograms(name, help, points));
     }
 
-    private <T> void family(
+    private MetricSnapshot histograms(String name, String help, List<HistogramDataPointSnapshot> points) {
+        return new io.prometheus.metrics.model.snapshots.HistogramSnapshot(metadata(name, help), points);
+    }
+
+    private MetricMetadata metadata(String name, String help) {
+        Unit unit = name.endsWith("_seconds") ? Unit.SECONDS : name.endsWith("_bytes") ? Unit.BYTES : null;
+        return new MetricMetadata(prefix + name, help, unit);
+    }
+
+    private <T, P> void family(
             String name,
-            String type,
-            String help,
             Consumer<Points<T>> values,
             BinaryOperator<T> sum,
-            Sample<T> sample) {
+            BiFunction<Labels, T, P> toDataPoint,
+            Function<List<P>, MetricSnapshot> toFamily) {
         guard(name, () -> {
-            Map<String, T> points = new LinkedHashMap<>();
-            values.accept((value, labels) -> points.merge(labels(labels), value, sum));
+            Map<Labels, T> series = new HashMap<>();
+            values.accept((value, labels) -> series.merge(labels(labels), value, sum));
+            List<P> points = new ArrayList<>(series.size());
+            series.forEach((labels, value) -> points.add(toDataPoint.apply(labels, value)));
             if (!points.isEmpty()) {
-                MetricFamilyWriter text = families.computeIfAbsent(
-                        prefix + name, full -> new MetricFamilyWriter(format, full, type, help));
-                points.forEach((labels, value) -> sample.write(text, labels, value));
+                MetricSnapshot family = toFamily.apply(points);
+                // The registry would merge too, but a conflict would then fail the whole scrape.
+                families.merge(
+                        family.getMetadata().getName(),
+                        family,
+                        (first, second) -> TextFormatUtil.mergeDuplicates(MetricSnapshots.of(first, second))
+                                .get(0));
             }
         });
     }
@@ -112,26 +152,16 @@ public final class MetricFamilies {
         return one.doubleValue() + other.doubleValue();
     }
 
-    /** Adds all families, in the order of their names. */
-    void writeTo(StringBuilder page) {
-        families.values().forEach(family -> family.writeTo(page));
+    MetricSnapshots snapshots() {
+        return new MetricSnapshots(families.values());
     }
 
     /** A metric's own label overrides a configured one with the same name. */
-    private String labels(String... namesAndValues) {
-        if (namesAndValues.length == 0 && constantLabels.isEmpty()) {
-            return "";
+    private Labels labels(String... namesAndValues) {
+        Labels all = Labels.of(namesAndValues);
+        for (Map.Entry<String, String> constant : constantLabels.entrySet()) {
+            all = all.contains(constant.getKey()) ? all : all.add(constant.getKey(), constant.getValue());
         }
-        Map<String, String> all = new TreeMap<>(constantLabels);
-        for (int i = 0; i < namesAndValues.length; i += 2) {
-            all.put(namesAndValues[i], namesAndValues[i + 1]);
-        }
-        StringBuilder text = new StringBuilder();
-        all.forEach((name, value) -> {
-            text.append(text.isEmpty() ? "" : ",").append(name).append("=\"");
-            ExpositionFormat.escape(value, text);
-            text.append('"');
-        });
-        return text.toString();
+        return all;
     }
 }

@@ -1,14 +1,12 @@
 package io.synap.server.core.metrics;
 
-import io.micrometer.core.instrument.Meter;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
-import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.synap.server.config.MetricsConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The registry of Micrometer and further sources of metrics. There is only one scrape at a time. Created when first
- * needed, because its classes cost start-up time and memory.
+ * Micrometer's Prometheus registry, with the JVM's meters and one collector for all {@link MetricSource}s. The JVM's
+ * meters get no prefix, because dashboards expect their usual names. Thread-safe: one scrape runs at a time. Created
+ * when first needed, because its classes cost start-up time and memory.
  */
 final class PrometheusExposition implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PrometheusExposition.class);
@@ -34,7 +33,6 @@ final class PrometheusExposition implements AutoCloseable {
     private final Set<String> failed = new HashSet<>();
 
     private long failures;
-    private int lastLength;
 
     /** Includes sources that are added to the list later. */
     PrometheusExposition(MetricsConfig config, Path dataFolder, List<MetricSource> sources) {
@@ -43,8 +41,8 @@ final class PrometheusExposition implements AutoCloseable {
         registry.config()
                 .commonTags(config.labels().entrySet().stream()
                         .map(label -> Tag.of(label.getKey(), label.getValue()))
-                        .toList())
-                .meterFilter(new Prefix(config.prefix()));
+                        .toList());
+        registry.getPrometheusRegistry().register(this::collect);
         gc.bindTo(registry);
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
@@ -58,24 +56,19 @@ final class PrometheusExposition implements AutoCloseable {
         }
     }
 
-    MeterRegistry registry() {
-        return registry;
+    synchronized String scrape(ExpositionFormat format) {
+        return registry.scrape(format.contentType());
     }
 
-    synchronized String scrape(ExpositionFormat format) {
-        MetricFamilies families = new MetricFamilies(format, config.prefix(), config.labels(), this::failed);
+    private MetricSnapshots collect() {
+        MetricFamilies families = new MetricFamilies(config.prefix(), config.labels(), this::failed);
         sources.forEach(families::collect);
         ownSources.forEach(families::collect);
         families.counter(
                 "metrics_failures_total",
                 "Families of metrics that scrapes left out because they failed.",
                 points -> points.add(failures));
-        StringBuilder page = new StringBuilder(lastLength + lastLength / 8);
-        families.writeTo(page);
-        // The registry comes last, because it writes the end mark of OpenMetrics.
-        page.append(registry.scrape(format.contentType()));
-        lastLength = page.length();
-        return page.toString();
+        return families.snapshots();
     }
 
     @Override
@@ -88,14 +81,6 @@ final class PrometheusExposition implements AutoCloseable {
         failures++;
         if (failed.add(family)) {
             LOG.warn("the metrics of {} failed and are left out; further failures are only counted", family, cause);
-        }
-    }
-
-    /** Dashboards expect the usual names of JVM metrics, so these get no prefix. */
-    private record Prefix(String prefix) implements MeterFilter {
-        @Override
-        public Meter.Id map(Meter.Id id) {
-            return id.getName().startsWith("jvm.") ? id : id.withName(prefix + id.getName());
         }
     }
 }

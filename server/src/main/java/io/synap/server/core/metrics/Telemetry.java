@@ -1,6 +1,5 @@
 package io.synap.server.core.metrics;
 
-import io.micrometer.core.instrument.MeterRegistry;
 import io.synap.server.config.MetricsConfig;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,11 +33,6 @@ public final class Telemetry implements AutoCloseable {
     /** The sources that the performance monitor reads. */
     public Stream<TrafficSource> traffic() {
         return sources.stream().filter(TrafficSource.class::isInstance).map(TrafficSource.class::cast);
-    }
-
-    /** The registry for further meters. Their names get the prefix. */
-    public MeterRegistry registry() {
-        return exposition().registry();
     }
 
     /**

@@ -199,7 +199,8 @@ class TelemetryTest {
     void prefixAndLabelsAreOnEveryMetricAndOwnLabelsWin() {
         telemetry = telemetry("acme_", Map.of("region", "eu", "operation", "x", "area", "x"), true);
         commands.newKvCounters().count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 1);
-        telemetry.registry().counter("jobs.processed", "type", "a").increment();
+        telemetry.add(
+                families -> families.counter("jobs_processed_total", "Jobs.", points -> points.add(1, "type", "a")));
         assertThat(lines())
                 .filteredOn(line -> !line.startsWith("#"))
                 .allMatch(line -> line.contains("region=\"eu\""))
@@ -215,9 +216,9 @@ class TelemetryTest {
         webSockets.newCounters().received(1, 20);
         assertThat(telemetry.scrape(ExpositionFormat.OPEN_METRICS))
                 .contains("""
-                    # HELP synap_websocket_bytes Bytes of WebSockets; those sent before compression.
                     # TYPE synap_websocket_bytes counter
                     # UNIT synap_websocket_bytes bytes
+                    # HELP synap_websocket_bytes Bytes of WebSockets; those sent before compression.
                     synap_websocket_bytes_total{direction="received"} 20.0
                     """)
                 .contains("# TYPE jvm_threads_started_threads counter\n")
@@ -256,7 +257,7 @@ class TelemetryTest {
     }
 
     private static String ids(SpanContext traced) {
-        return " # {trace_id=\"%s\",span_id=\"%s\"}".formatted(traced.getTraceId(), traced.getSpanId());
+        return " # {span_id=\"%s\",trace_id=\"%s\"}".formatted(traced.getSpanId(), traced.getTraceId());
     }
 
     @Test
@@ -354,6 +355,21 @@ class TelemetryTest {
                 .contains("synap_room_width 5.0", "synap_room_height 6.0", "synap_metrics_failures_total 2.0")
                 .noneMatch(line -> line.contains("room_depth"));
         assertThat(lines()).contains("synap_metrics_failures_total 4.0");
+    }
+
+    @Test
+    void sourcesShareAFamilyAndAConflictDoesNotFailTheScrape() {
+        telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(1, "room", "a")));
+        telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(2, "room", "b")));
+        telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(3, "room", "b")));
+        telemetry.add(families -> families.counter("room_depth_total", "Depth.", points -> points.add(4)));
+
+        assertThat(lines())
+                .containsOnlyOnce("# TYPE synap_room_depth gauge")
+                .contains(
+                        "synap_room_depth{room=\"a\"} 1.0",
+                        "synap_room_depth{room=\"b\"} 2.0",
+                        "synap_metrics_failures_total 2.0");
     }
 
     private Telemetry telemetry(String prefix, Map<String, String> labels, boolean host) {
