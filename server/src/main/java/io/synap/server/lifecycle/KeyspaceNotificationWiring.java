@@ -5,17 +5,17 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.metrics.Telemetry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.notify.KeyspaceNotificationPublisher;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.data.pubsub.PubSubDispatcher;
 import io.synap.server.data.pubsub.PubSubService;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
 
 /** Publishes keyspace notifications on one event loop, and counts them. Thread-safe. */
 record KeyspaceNotificationWiring(PubSubService hub, PubSubDispatcher loop)
         implements KeyspaceNotificationPublisher.Publisher {
     /** Starts to publish the events that the settings select. */
     static void start(DataNode node, PubSubService hub, Vertx vertx, Telemetry telemetry) {
-        EventLoop eventLoop = ((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop();
+        EventLoop eventLoop = VertxInternals.eventLoop(vertx.getOrCreateContext());
         KeyspaceNotificationWiring publisher = new KeyspaceNotificationWiring(hub, hub.loop(eventLoop));
         KeyspaceNotificationPublisher notifier =
                 new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::synced, publisher);

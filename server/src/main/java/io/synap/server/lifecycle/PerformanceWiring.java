@@ -10,8 +10,8 @@ import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.performance.ServerPerformanceProbe;
 import io.synap.server.core.sentry.SentryDsn;
 import io.synap.server.core.sentry.SentryReporter;
+import io.synap.server.core.socket.VertxInternals;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -46,7 +46,7 @@ final class PerformanceWiring {
         ServerPerformanceProbe probe = new ServerPerformanceProbe(
                 telemetry,
                 node,
-                ((VertxInternal) vertx).nettyEventLoopGroup(),
+                VertxInternals.eventLoops(vertx),
                 Optional.of(config.persistence().dir())
                         .filter(_ -> config.persistence().enabled()));
         PerformanceMonitor started = new PerformanceMonitor(

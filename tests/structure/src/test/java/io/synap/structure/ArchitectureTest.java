@@ -198,6 +198,18 @@ final class ArchitectureTest {
     }
 
     @Test
+    void onePackageOfTheServerUsesVertxInternals() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.synap.server.core.socket")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.vertx..internal..", "io.vertx..impl..")
+                .because("any Vert.x release may change them")
+                .check(CLASSES.that(not(VERTX_MIDDLEWARE)));
+    }
+
+    @Test
     void transportsDoNotKnowEachOther() {
         for (String transport : List.of("http", "websocket", "sse", "mcp", "resp", "embedded")) {
             noClasses()

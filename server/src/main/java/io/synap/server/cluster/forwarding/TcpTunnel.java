@@ -7,9 +7,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.core.socket.VertxInternals;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.buffer.BufferInternal;
-import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +55,7 @@ public final class TcpTunnel extends HalfCloseHandler {
 
     /** Sends bytes that the client has sent before. */
     public void send(ByteBuf earlier) {
-        var _ = ((NetSocketInternal) server).writeMessage(earlier);
+        VertxInternals.write(server, earlier);
     }
 
     @Override
@@ -74,7 +73,7 @@ public final class TcpTunnel extends HalfCloseHandler {
     }
 
     private void answer(ChannelHandlerContext context, Buffer bytes) {
-        var _ = context.writeAndFlush(((BufferInternal) bytes).getByteBuf(), context.voidPromise());
+        var _ = context.writeAndFlush(VertxInternals.unwrap(bytes), context.voidPromise());
         if (!context.channel().isWritable()) {
             server.pause();
         }
@@ -90,7 +89,7 @@ public final class TcpTunnel extends HalfCloseHandler {
     /** The client still reads the responses, unless TLS ends both directions. */
     @Override
     protected void inputEnded() {
-        ChannelHandlerContext toServer = ((NetSocketInternal) server).channelHandlerContext();
+        ChannelHandlerContext toServer = VertxInternals.handlerContext(server);
         if (toServer.pipeline().get(SslHandler.class) == null && toServer.channel() instanceof DuplexChannel duplex) {
             var _ = toServer.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> {
                 var _ = duplex.shutdownOutput();

@@ -3,8 +3,8 @@ package io.synap.server.cluster.replica;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.synap.replication.replica.ReplicationLink;
+import io.synap.server.core.socket.VertxInternals;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.util.Queue;
@@ -91,7 +91,7 @@ final class TcpReplicationLink implements ReplicationLink {
         unsent.addAndGet(bytes.length);
         ByteBuf length = Unpooled.copyInt(bytes.length);
         // Copied only once, into the memory that the socket takes it from.
-        socket.write(BufferInternal.buffer(Unpooled.wrappedBuffer(length, Unpooled.wrappedBuffer(bytes))))
+        socket.write(VertxInternals.wrap(Unpooled.wrappedBuffer(length, Unpooled.wrappedBuffer(bytes))))
                 .onComplete(done -> {
                     unsent.addAndGet(-bytes.length);
                     wake.run();

@@ -1,4 +1,4 @@
-/** Options and helpers of all listening sockets and their event loops. */
+/** Options and helpers of all listening sockets and their event loops. Only this package uses Vert.x's internal classes. */
 @NullMarked
 package io.synap.server.core.socket;
 

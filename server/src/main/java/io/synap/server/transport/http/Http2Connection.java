@@ -3,10 +3,10 @@ package io.synap.server.transport.http;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.socket.VertxInternals;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
@@ -114,7 +114,7 @@ final class Http2Connection extends HttpConnectionState {
                 // After a complete reply, the client need not send the rest of its request (RFC 9113, section 8.1).
                 // Netty is called directly, because Vert.x does not reset a stream whose reply is still being sent.
                 long code = isIn(Phase.SENDING) ? CANCEL : NO_ERROR;
-                ChannelHandlerContext context = ((HttpServerConnection) connection).channelHandlerContext();
+                ChannelHandlerContext context = VertxInternals.handlerContext(connection);
                 var _ = ((Http2ConnectionHandler) context.handler())
                         .resetStream(context, (int) response.streamId(), code, context.newPromise());
                 context.flush();

@@ -7,6 +7,7 @@ import io.synap.server.core.admin.ClientListEntry;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -14,7 +15,6 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -171,8 +171,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     /** Ends a reply so that its client sees that it is incomplete. Unlike {@link #close}, it does not wait for the client to read. */
     void abort(HttpVersion version) {
         closing();
-        Channel channel =
-                ((HttpServerConnection) connection).channelHandlerContext().channel();
+        Channel channel = VertxInternals.handlerContext(connection).channel();
         if (channel.isOpen()) {
             if (version == HttpVersion.HTTP_1_0) {
                 // Without chunks, the usual end of a connection is the end of a complete body.

@@ -8,11 +8,11 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -61,7 +61,7 @@ final class HttpConnectionTracker {
         states.put(connection, state);
         clients.add(state);
         connection.closeHandler(closed -> closed(connection));
-        ChannelHandlerContext context = ((HttpServerConnection) connection).channelHandlerContext();
+        ChannelHandlerContext context = VertxInternals.handlerContext(connection);
         if (connection.isSsl()) {
             // It has limited the time until here.
             context.pipeline().remove(IdleStateHandler.class);

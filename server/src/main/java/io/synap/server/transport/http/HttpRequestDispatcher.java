@@ -12,6 +12,7 @@ import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.ReplyScheduler;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.value.BoundedJsonParser;
@@ -25,7 +26,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.internal.ContextInternal;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -81,9 +81,7 @@ final class HttpRequestDispatcher {
         this.connections = connections;
         this.requestIds = requestIds;
         this.bodies = new RequestBodyReader.Budget(
-                limits.pendingBodyBytesMax(),
-                ((ContextInternal) context).nettyEventLoop(),
-                new EventLoopExecutor(context));
+                limits.pendingBodyBytesMax(), VertxInternals.eventLoop(context), new EventLoopExecutor(context));
         this.replies = replies;
         this.node = node;
         this.leader = new HttpLeaderForwarder(vertx, route, peers, limits.connectionsMax(), replies);

@@ -4,13 +4,13 @@ import io.netty.channel.EventLoop;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.socket.TcpKeepAlive;
+import io.synap.server.core.socket.VertxInternals;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.http.Http2Settings;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.tracing.TracingPolicy;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ final class HttpVerticle extends VerticleBase {
     public Future<?> start() {
         HttpLimits limits = setup.limits();
         EventLoopExecutor loop = new EventLoopExecutor(context);
-        EventLoop timers = ((ContextInternal) context).nettyEventLoop();
+        EventLoop timers = VertxInternals.eventLoop(context);
         HttpCommandProvider services = setup.services();
         CommandExecutor commands = new CommandExecutor(
                 services.node(), services.control(), services.limits(), setup.calls(), timers, loop);

@@ -10,8 +10,8 @@ import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.transport.http.header.HeaderNames;
-import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -120,9 +120,7 @@ public final class ProtocolUpgrade {
     }
 
     private static ChannelPipeline pipeline(HttpServerExchange exchange) {
-        HttpServerConnection connection =
-                (HttpServerConnection) exchange.request().connection();
-        return connection.channelHandlerContext().pipeline();
+        return VertxInternals.handlerContext(exchange.request().connection()).pipeline();
     }
 
     /** The connection is closed. */

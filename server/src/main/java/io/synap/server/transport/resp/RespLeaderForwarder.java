@@ -3,12 +3,12 @@ package io.synap.server.transport.resp;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -31,11 +31,11 @@ public final class RespLeaderForwarder {
     private static final int ANSWER_BYTES_MAX = 512;
 
     private final Vertx vertx;
-    private final ContextInternal context;
+    private final Context context;
     private final PeerTls tls;
     private final LeaderRouter route;
 
-    RespLeaderForwarder(DataNode node, Vertx vertx, ContextInternal context, PeerTls tls) {
+    RespLeaderForwarder(DataNode node, Vertx vertx, Context context, PeerTls tls) {
         this.vertx = vertx;
         this.context = context;
         this.tls = tls;
@@ -142,7 +142,7 @@ public final class RespLeaderForwarder {
         tunnel.onEnd(() -> route.remove(end));
         String mode = connection.client().replyMode().forNextCommand();
         if (!mode.isEmpty()) {
-            tunnel.send(((BufferInternal) encode(List.of("CLIENT", "REPLY", mode))).getByteBuf());
+            tunnel.send(VertxInternals.unwrap(encode(List.of("CLIENT", "REPLY", mode))));
         }
         connection.switchToTunnel(tunnel);
     }

@@ -7,6 +7,7 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
 import io.synap.protocol.error.ErrorCode;
@@ -14,14 +15,13 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.socket.HalfCloseHandler;
 import io.synap.server.core.socket.TcpKeepAlive;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Promise;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
@@ -55,12 +55,11 @@ final class RespVerticle extends AbstractVerticle {
 
     @Override
     public void start(Promise<Void> started) {
-        ContextInternal own = (ContextInternal) context;
-        RespLeaderForwarder tunnels = new RespLeaderForwarder(shared.node(), vertx, own, peers);
+        EventLoop eventLoop = VertxInternals.eventLoop(context);
+        RespLeaderForwarder tunnels = new RespLeaderForwarder(shared.node(), vertx, context, peers);
         ShardAccessor access = shared.node().newAccess();
-        access.coalesceWakeUpsOn(own.nettyEventLoop());
-        RespEventLoop mine =
-                new RespEventLoop(shared, own.nettyEventLoop(), access, ByteBufAllocator.DEFAULT, metrics, tunnels);
+        access.coalesceWakeUpsOn(eventLoop);
+        RespEventLoop mine = new RespEventLoop(shared, eventLoop, access, ByteBufAllocator.DEFAULT, metrics, tunnels);
         loop = mine;
         shared.loops().add(mine);
         NetServerOptions options = new NetServerOptions().setTcpNoDelay(true).setAcceptBacklog(BACKLOG);
@@ -90,7 +89,7 @@ final class RespVerticle extends AbstractVerticle {
     }
 
     private void connected(NetSocket socket, RespEventLoop mine) {
-        ChannelHandlerContext vertxHandler = ((NetSocketInternal) socket).channelHandlerContext();
+        ChannelHandlerContext vertxHandler = VertxInternals.handlerContext(socket);
         Channel channel = vertxHandler.channel();
         if (!shared.clients().admit(shared.tuning().connectionsMax())) {
             metrics.connectionRejected();

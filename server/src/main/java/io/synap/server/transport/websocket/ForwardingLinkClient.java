@@ -6,13 +6,13 @@ import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.transport.websocket.ForwardingHeader.ReplyHeader;
 import io.vertx.core.Future;
 import io.vertx.core.http.UpgradeRejectedException;
 import io.vertx.core.http.WebSocket;
 import io.vertx.core.http.WebSocketFrame;
-import io.vertx.core.internal.http.WebSocketInternal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -120,10 +120,10 @@ final class ForwardingLinkClient {
     }
 
     private ChannelHandlerContext context() {
-        if (!(socket instanceof WebSocketInternal open)) {
+        if (socket == null) {
             throw new IllegalStateException("the link is not open");
         }
-        return open.channelHandlerContext();
+        return VertxInternals.handlerContext(socket);
     }
 
     void flush() {
