@@ -1,67 +1,78 @@
 package io.synap.logs.export.share;
 
-import java.time.Clock;
+import io.github.bucket4j.Bandwidth;
+import io.github.bucket4j.Bucket;
+import io.github.bucket4j.TimeMeter;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.LinkedHashMap;
 
 /** A token bucket for each key. Beyond {@link #KEYS_MAX}, it evicts the least recently used key. Thread-safe. */
-final class KeyedTokenBuckets {
+final class KeyedTokenBuckets implements TimeMeter {
     static final int KEYS_MAX = 10_000;
 
-    private static final class Bucket {
-        /** When it is full again. */
-        long fullMillis;
-
+    private final class KeyState {
+        final Bucket bucket = Bucket.builder()
+                .addLimit(limit)
+                .withCustomTimePrecision(KeyedTokenBuckets.this)
+                .build();
         long refusals;
     }
 
-    private final LinkedHashMap<String, Bucket> buckets = new LinkedHashMap<>(16, 0.75f, true);
-    private final Clock clock;
-    private final long stepMillis;
-    private final long spanMillis;
+    private final LinkedHashMap<String, KeyState> keys = new LinkedHashMap<>(16, 0.75f, true);
+    private final InstantSource clock;
+    private final Bandwidth limit;
+    private long lastMillis;
+    private long elapsedMillis;
 
-    /** @param step the time after which a bucket has one more */
-    KeyedTokenBuckets(Clock clock, int size, Duration step) {
+    /** @param step the time after which a bucket has one more token */
+    KeyedTokenBuckets(InstantSource clock, int size, Duration step) {
         this.clock = clock;
-        this.stepMillis = step.toMillis();
-        this.spanMillis = size * stepMillis;
+        this.limit = Bandwidth.builder().capacity(size).refillGreedy(1, step).build();
     }
 
-    /** Takes one and returns 0, or else returns the milliseconds until there is one. */
+    /** Takes a token and returns 0, or else returns the milliseconds until there is one. */
     synchronized long take(String key) {
-        Bucket bucket = buckets.computeIfAbsent(key, _ -> new Bucket());
-        if (buckets.size() > KEYS_MAX) {
-            buckets.pollFirstEntry();
+        KeyState state = keys.computeIfAbsent(key, _ -> new KeyState());
+        if (keys.size() > KEYS_MAX) {
+            keys.pollFirstEntry();
         }
-        long now = clock.millis();
-        // The upper bound matters if the clock was set back.
-        bucket.fullMillis = Math.clamp(bucket.fullMillis, now, now + spanMillis);
-        long wait = bucket.fullMillis + stepMillis - spanMillis - now;
-        if (wait > 0) {
-            bucket.refusals++;
-            return wait;
-        }
-        bucket.fullMillis += stepMillis;
-        return 0;
+        long waitNanos = state.bucket.tryConsumeAndReturnRemaining(1).getNanosToWaitForRefill();
+        state.refusals += waitNanos > 0 ? 1 : 0;
+        return Math.ceilDiv(waitNanos, 1_000_000);
     }
 
     synchronized void refund(String key) {
-        Bucket bucket = buckets.get(key);
-        if (bucket != null) {
-            bucket.fullMillis -= stepMillis;
+        KeyState state = keys.get(key);
+        if (state != null) {
+            state.bucket.addTokens(1);
         }
     }
 
-    /** Whether one was taken for this key at some time. */
+    /** Whether a token was taken for this key at some time. */
     synchronized boolean knows(String key) {
-        return buckets.containsKey(key);
+        return keys.containsKey(key);
     }
 
-    /** How often the bucket was empty since the last call. */
+    /** The number of refusals since the last call. */
     synchronized long drainRefusals(String key) {
-        Bucket bucket = buckets.getOrDefault(key, new Bucket());
-        long count = bucket.refusals;
-        bucket.refusals = 0;
+        KeyState state = keys.getOrDefault(key, new KeyState());
+        long count = state.refusals;
+        state.refusals = 0;
         return count;
+    }
+
+    /** Ignores backward steps of the clock, which would stop the refill until it has caught up. */
+    @Override
+    public synchronized long currentTimeNanos() {
+        long now = clock.millis();
+        elapsedMillis += Math.max(0, now - lastMillis);
+        lastMillis = now;
+        return elapsedMillis * 1_000_000;
+    }
+
+    @Override
+    public boolean isWallClockBased() {
+        return false;
     }
 }

@@ -40,7 +40,7 @@ final class ShareLinkRateLimiter {
         unknownLinks = new KeyedTokenBuckets(clock, 20, Duration.ofSeconds(3));
         visits = new KeyedTokenBuckets(clock, 120, Duration.ofMillis(500));
         wrongPasswords = new KeyedTokenBuckets(clock, 10, Duration.ofMinutes(1));
-        admitted = new KeyedTokenBuckets(clock, 1, Duration.ZERO);
+        admitted = new KeyedTokenBuckets(clock, 1, Duration.ofMinutes(1));
         wrongPasswordsOfLink = new KeyedTokenBuckets(clock, 50, Duration.ofSeconds(10));
         events = new KeyedTokenBuckets(clock, 100, Duration.ofMinutes(1));
     }

@@ -7,6 +7,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ShareLinkRateLimiterTest {
@@ -57,5 +58,19 @@ class ShareLinkRateLimiterTest {
 
         assertThat(buckets.knows("once 0")).isFalse();
         assertThat(buckets.take("guesser")).isEqualTo(1000);
+    }
+
+    @Test
+    void bucketsRefillAfterTheClockWasSetBack() {
+        AtomicLong millis = new AtomicLong(clock.millis());
+        KeyedTokenBuckets buckets =
+                new KeyedTokenBuckets(() -> Instant.ofEpochMilli(millis.get()), 1, Duration.ofSeconds(1));
+        assertThat(buckets.take("reader")).isZero();
+        millis.addAndGet(-3_600_000);
+        assertThat(buckets.take("reader")).isEqualTo(1000);
+        millis.addAndGet(400);
+        assertThat(buckets.take("reader")).isEqualTo(600);
+        millis.addAndGet(600);
+        assertThat(buckets.take("reader")).isZero();
     }
 }
