@@ -39,7 +39,9 @@ public final class ExtensionWiring implements AutoCloseable {
     private static final int SUBSCRIPTIONS_MAX = LiveTailService.TAILS_MAX + 1024;
 
     private final List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
-    private final LogSourceSockets network;
+    /** Null if the extensions are switched off. */
+    private final @Nullable LogSourceSockets network;
+
     private final ExtensionHost service;
 
     // Guarded by this.
@@ -65,24 +67,21 @@ public final class ExtensionWiring implements AutoCloseable {
                 .logs()
                 .limit(new LogsMemoryBudget.Limits(
                         config.storedBytesMax(), config.projectBytesMax(), config.projectCeilings()));
-        network = new LogSourceSockets(node);
-        ExtensionContext dependencies = new ExtensionContext(List.of(
-                node.clock(),
-                network,
-                new HttpAndMailSender(network, config),
-                new AccountPasswords(),
-                (StorageBudget) name -> node.budget().logs().freeBytes(node, name),
-                ExtensionCaller.over(
-                        (by, subject, result, error) -> services().reports().ended(by, subject, result, error))));
-        metrics.forEach(dependencies::add);
-        ExtensionSettings.of(all, node.budget().familiesMaxBytes(), data).forEach(dependencies::add);
-        service = new ExtensionHost(
-                node,
-                config.enabled(),
-                dependencies,
-                () -> services().performance(),
-                config.uploadsMax(),
-                this::client);
+        ExtensionContext dependencies = new ExtensionContext(metrics);
+        network = config.enabled() ? new LogSourceSockets(node) : null;
+        if (network != null) {
+            List.of(
+                            node.clock(),
+                            network,
+                            new HttpAndMailSender(network, config),
+                            new AccountPasswords(),
+                            (StorageBudget) name -> node.budget().logs().freeBytes(node, name),
+                            ExtensionCaller.over((by, subject, result, error) ->
+                                    services().reports().ended(by, subject, result, error)))
+                    .forEach(dependencies::add);
+            ExtensionSettings.of(all, node.budget().familiesMaxBytes(), data).forEach(dependencies::add);
+        }
+        service = new ExtensionHost(node, config, dependencies, () -> services().performance(), this::client);
     }
 
     List<ExtensionMetrics> metrics() {
@@ -124,7 +123,9 @@ public final class ExtensionWiring implements AutoCloseable {
     @Override
     public void close() {
         service.close();
-        network.close();
+        if (network != null) {
+            network.close();
+        }
         synchronized (this) {
             services = null;
             if (edge != null) {

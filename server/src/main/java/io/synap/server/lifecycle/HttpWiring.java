@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle;
 
-import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.NameFormatter;
@@ -70,7 +69,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -186,9 +184,11 @@ final class HttpWiring implements ServerAdmin {
         SseLimits events = events(config.sse());
         WebSocketSettings sockets = webSockets(config.websocket());
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
-        LogAnalysisSettings logs = ExtensionSettings.logs(config, 0, Optional.empty());
         McpSettings tools = new McpSettings(
-                config.logs().enabled(), logs.links().publicUrl(), logs.redaction(), () -> McpLogTools.CATALOGUE);
+                config.logs().enabled(),
+                ExtensionSettings.publicUrl(config),
+                ExtensionSettings.redaction(config.logs()),
+                () -> McpLogTools.CATALOGUE);
         McpLongPollRegistry waits = new McpLongPollRegistry();
         OpenApiRoutes openApi = new OpenApiRoutes(ServerVersion.current());
         return List.of(

@@ -17,7 +17,6 @@ import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.share.ShareLinkCommands;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.ApiMonitorSettings;
 import io.synap.monitoring.descriptor.RequestMetricDescriptors;
@@ -26,6 +25,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.config.LogsConfig;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.LogsMemoryBudget;
@@ -36,6 +36,7 @@ import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -71,7 +72,9 @@ public final class ExtensionHost implements AutoCloseable {
     private final HandlerThreadPools pools;
     private final @Nullable AccessRecordWriter accessRecords;
     private final Semaphore pollerPermits = new Semaphore(SubscriptionPoller.SUBSCRIPTIONS_MAX);
-    private final LiveTailService tails = new LiveTailService(() -> analysis().store());
+
+    /** Null if the extensions are switched off. */
+    private final @Nullable LiveTailService tails;
     /** Starts and stops the runtime. It has a thread only while it has work. */
     private final ScheduledThreadPoolExecutor changes = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("synap-logs-role").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
@@ -88,28 +91,31 @@ public final class ExtensionHost implements AutoCloseable {
     private volatile boolean standsBy;
     private volatile AuditLog audit = AuditLog.NONE;
 
-    /** @param clients creates the client of the runtime, at most once */
+    /**
+     * @param dependencies has only the counters if the extensions are switched off
+     * @param clients creates the client of the runtime, at most once
+     */
     public ExtensionHost(
             DataNode node,
-            boolean enabled,
+            LogsConfig config,
             ExtensionContext dependencies,
             Supplier<ServerMetricSource> serverMetrics,
-            int uploadsMax,
             Supplier<SynapClient> clients) {
         this.node = node;
-        this.enabled = enabled;
+        this.enabled = config.enabled();
         this.dependencies = dependencies;
-        this.heapBytesMax = dependencies.get(LogAnalysisSettings.class).heapBytesMax();
+        this.heapBytesMax = config.heapBytes();
         this.counters = dependencies.get(LogAnalysisCounters.class);
         this.serverMetrics = serverMetrics;
         this.clients = clients;
-        this.pools = new HandlerThreadPools(uploadsMax, heapBytesMax);
+        this.pools = new HandlerThreadPools(config.uploadsMax(), heapBytesMax);
         LogsMemoryBudget budget = node.budget().logs();
         counters.storedBytes = () -> budget.usedBytes(node);
         counters.storedBytesMax = budget::bytesMax;
         counters.evictions = budget::evictions;
-        ApiMonitorSettings monitor = dependencies.get(ApiMonitorSettings.class);
-        this.accessRecords = enabled && !monitor.paths().isEmpty()
+        this.tails = enabled ? new LiveTailService(() -> analysis().store()) : null;
+        ApiMonitorSettings monitor = enabled ? dependencies.get(ApiMonitorSettings.class) : null;
+        this.accessRecords = monitor != null && !monitor.paths().isEmpty()
                 ? new AccessRecordWriter(this, monitor, dependencies.get(RequestCounters.class), node.clock())
                 : null;
         changes.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
@@ -235,8 +241,9 @@ public final class ExtensionHost implements AutoCloseable {
         return accessRecords == null ? null : accessRecords.newSink();
     }
 
+    /** Only after {@link #ensureEnabled}. */
     LiveTailService tails() {
-        return tails;
+        return Objects.requireNonNull(tails);
     }
 
     public LogAnalysisCounters counters() {
@@ -308,7 +315,9 @@ public final class ExtensionHost implements AutoCloseable {
             accessRecords.close(HANDLERS_END);
         }
         closed = true;
-        tails.close();
+        if (tails != null) {
+            tails.close();
+        }
         pools.close(HANDLERS_END);
         changes.execute(this::closeRuntime);
         changes.shutdown();

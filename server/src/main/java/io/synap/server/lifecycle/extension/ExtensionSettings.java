@@ -1,6 +1,7 @@
 package io.synap.server.lifecycle.extension;
 
 import io.synap.alerting.notification.NotificationSettings;
+import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.settings.AiSettings;
 import io.synap.extension.settings.LinkSettings;
@@ -31,7 +32,7 @@ public final class ExtensionSettings {
     private ExtensionSettings() {}
 
     /** @param roomsBytesMax the memory for rooms; 0 for no limit */
-    public static List<Record> of(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
+    public static List<Object> of(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
         return List.of(
                 logs(all, roomsBytesMax, data),
                 notifications(all.logs()),
@@ -53,7 +54,7 @@ public final class ExtensionSettings {
                         config.modelFolder().orElse(""),
                         Math.min(config.vectorBytesMax(), config.heapBytes() / 3),
                         config.knowledgeEntriesMax()),
-                TextRedactor.settings(config.redaction().equals("personal"), config.redactionPatterns()),
+                redaction(config),
                 ai(config.ai(), System.getenv()),
                 Math.min(config.memoryBytesMax(), config.heapBytes() / 8 * 5),
                 config.heapBytes(),
@@ -69,10 +70,7 @@ public final class ExtensionSettings {
                 new AnalysisSettings(
                         config.analysesMax(),
                         Math.min(config.analysesBytesMax(), roomsBytesMax == 0 ? Long.MAX_VALUE : roomsBytesMax / 4)),
-                new LinkSettings(
-                        all.http().publicUrl().orElse("").replaceFirst("/$", ""),
-                        config.sharing(),
-                        Duration.ofDays(config.shareDaysMax())),
+                new LinkSettings(publicUrl(all), config.sharing(), Duration.ofDays(config.shareDaysMax())),
                 config.scanCommand().orElse(""),
                 config.scanIcap().orElse(""),
                 config.listenHost(),
@@ -81,6 +79,15 @@ public final class ExtensionSettings {
                 config.commands(),
                 config.allowedHosts(),
                 all.monitor().retentionBytes());
+    }
+
+    public static RedactionSettings redaction(LogsConfig config) {
+        return TextRedactor.settings(config.redaction().equals("personal"), config.redactionPatterns());
+    }
+
+    /** Without a trailing slash; empty if it is not set. */
+    public static String publicUrl(SynapConfig all) {
+        return all.http().publicUrl().orElse("").replaceFirst("/$", "");
     }
 
     public static AiSettings ai(AiConfig config, Map<String, String> environment) {
