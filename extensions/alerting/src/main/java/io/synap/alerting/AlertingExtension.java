@@ -10,6 +10,7 @@ import io.synap.alerting.rule.AlertService;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.ServerMetricSource;
@@ -41,7 +42,7 @@ public final class AlertingExtension implements Extension {
     }
 
     @Override
-    public ExtensionService newService(ExtensionContext context) {
+    public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
         LogAnalysis logs = context.get(LogAnalysis.class);
         AlertService alerts = new AlertService(
                 logs.store(),
@@ -51,6 +52,7 @@ public final class AlertingExtension implements Extension {
                 context.get(OutboundTransport.class),
                 context.get(ServerMetricSource.class));
         logs.projects().onRemoval(alerts::forget);
+        alerts.register(handlers);
         return alerts;
     }
 }

@@ -5,6 +5,7 @@ import static io.synap.extension.storage.StorageTrait.RESULTS_ON_DEMAND;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.monitoring.descriptor.ReplayDescriptors;
@@ -48,7 +49,7 @@ public final class ApiMonitoringExtension implements Extension {
     }
 
     @Override
-    public ExtensionService newService(ExtensionContext context) {
-        return new ApiMonitoringService(context);
+    public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
+        return new ApiMonitoringService(context, handlers);
     }
 }

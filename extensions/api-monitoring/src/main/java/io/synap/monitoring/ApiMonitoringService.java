@@ -23,10 +23,7 @@ import io.synap.monitoring.trace.TraceCommands;
 import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.monitoring.window.RequestRollupWorker;
 import io.synap.monitoring.window.RollupCounters;
-import io.synap.protocol.command.CommandSpec;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
 
 /** API monitoring in a server: its handlers, and on a primary the rollup worker. Thread-safe. */
@@ -36,9 +33,8 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
     private final RequestRollupWorker windows;
     private final GeoLocator geoLocator;
     private final RequestSnapshotStore snapshots;
-    private final Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
 
-    ApiMonitoringService(ExtensionContext context) {
+    ApiMonitoringService(ExtensionContext context, ExtensionHandler.Registry handlers) {
         LogAnalysis logs = context.get(LogAnalysis.class);
         ReplaySettings replay = context.get(ReplaySettings.class);
         ReplayCounters replays = context.get(ReplayCounters.class);
@@ -49,18 +45,13 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
         windows = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
         geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
         snapshots = new RequestSnapshotStore(store, replay, replays);
-        handlers.putAll(new RequestIngestCommands(store, requests, logs.shippers(), geoLocator, snapshots).handlers());
-        handlers.putAll(new RequestRecordCommands(store).handlers());
-        handlers.putAll(new RequestMetricCommands(store).handlers());
-        handlers.putAll(new RequestReplayCommands(store, replay, replays, snapshots, transport).handlers());
+        new RequestIngestCommands(store, requests, logs.shippers(), geoLocator, snapshots).register(handlers);
+        new RequestRecordCommands(store).register(handlers);
+        new RequestMetricCommands(store).register(handlers);
+        new RequestReplayCommands(store, replay, replays, snapshots, transport).register(handlers);
         // Jobs are created after this service.
         Supplier<JobService> jobs = () -> context.get(JobService.class);
-        handlers.putAll(new TraceCommands(store, logs.index(), snapshots, jobs).handlers());
-    }
-
-    @Override
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return handlers;
+        new TraceCommands(store, logs.index(), snapshots, jobs).register(handlers);
     }
 
     public RequestRollupWorker windows() {

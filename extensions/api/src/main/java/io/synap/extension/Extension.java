@@ -1,5 +1,6 @@
 package io.synap.extension;
 
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.storage.StorageTrait;
@@ -28,8 +29,8 @@ public interface Extension {
     /** Creates the counters of one server. They become part of its {@link ExtensionContext}. */
     List<ExtensionMetrics> newMetrics();
 
-    /** Called once for a server, at the first use of any extension. It starts nothing. */
-    ExtensionService newService(ExtensionContext context);
+    /** Called once for a server, at the first use of any extension. It adds a handler for each command, and starts nothing. */
+    ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers);
 
     /**
      * The body of an HTTP error for clients that cannot read RFC 9457 problems; null for all others.

@@ -1,12 +1,7 @@
 package io.synap.extension;
 
-import io.synap.extension.command.ExtensionHandler;
-import io.synap.protocol.command.CommandSpec;
-import java.util.Map;
-
-/** An extension in one server: its handlers and its background work. Thread-safe. */
+/** An extension in one server: its background work. Thread-safe. */
 public interface ExtensionService {
-    Map<CommandSpec, ExtensionHandler> handlers();
 
     /** Starts the background work, when the node accepts writes. Idempotent. */
     void start();

@@ -26,7 +26,6 @@ import io.synap.extension.text.TextTruncation;
 import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -34,7 +33,6 @@ import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -70,18 +68,18 @@ final class JobRunCommands {
         this.runs = runs;
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(
                 JobRunDescriptors.RUN,
-                        request -> jobStore.with(contents -> start(
-                                contents,
-                                request,
-                                JobTypeRegistry.named(contents, request, Permission.WRITE),
-                                "",
-                                limited(request, PAYLOAD, PAYLOAD_BYTES_MAX))),
-                JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)),
-                JobRunDescriptors.LIST_RUNS, this::list,
-                JobRunDescriptors.GET_RUN, request -> jobStore.with(contents -> get(contents, request)));
+                request -> jobStore.with(contents -> start(
+                        contents,
+                        request,
+                        JobTypeRegistry.named(contents, request, Permission.WRITE),
+                        "",
+                        limited(request, PAYLOAD, PAYLOAD_BYTES_MAX))));
+        handlers.add(JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)));
+        handlers.add(JobRunDescriptors.LIST_RUNS, this::list);
+        handlers.add(JobRunDescriptors.GET_RUN, request -> jobStore.with(contents -> get(contents, request)));
     }
 
     /** An argument of any type; an empty object if the request does not have it. */

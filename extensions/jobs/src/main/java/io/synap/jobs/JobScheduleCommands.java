@@ -25,7 +25,6 @@ import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.descriptor.JobScheduleDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -73,23 +72,26 @@ final class JobScheduleCommands {
         this.changed = changed;
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                JobScheduleDescriptors.CREATE_SCHEDULE, request -> jobStore.with(contents -> create(contents, request)),
-                JobScheduleDescriptors.LIST_SCHEDULES, this::list,
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(
+                JobScheduleDescriptors.CREATE_SCHEDULE,
+                request -> jobStore.with(contents -> create(contents, request)));
+        handlers.add(JobScheduleDescriptors.LIST_SCHEDULES, this::list);
+        handlers.add(
                 JobScheduleDescriptors.GET_SCHEDULE,
-                        request -> jobStore.with(
-                                contents -> ExtensionReply.of(json(named(contents, request, ID, Permission.READ)))),
+                request -> jobStore.with(
+                        contents -> ExtensionReply.of(json(named(contents, request, ID, Permission.READ)))));
+        handlers.add(
                 JobScheduleDescriptors.UPDATE_SCHEDULE,
-                        request ->
-                                update(request, before -> request.has(PAUSED) ? request.flag(PAUSED) : before.paused()),
+                request -> update(request, before -> request.has(PAUSED) ? request.flag(PAUSED) : before.paused()));
+        handlers.add(
                 JobScheduleDescriptors.DELETE_SCHEDULE,
-                        request -> jobStore.with(
-                                contents -> delete(contents, named(contents, request, ID, Permission.CONFIGURE))),
-                JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true),
-                JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false),
-                JobScheduleDescriptors.RUN_SCHEDULE, request -> jobStore.with(contents -> run(contents, request)),
-                JobScheduleDescriptors.GET_TIMES, this::times);
+                request -> jobStore.with(
+                        contents -> delete(contents, named(contents, request, ID, Permission.CONFIGURE))));
+        handlers.add(JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true));
+        handlers.add(JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false));
+        handlers.add(JobScheduleDescriptors.RUN_SCHEDULE, request -> jobStore.with(contents -> run(contents, request)));
+        handlers.add(JobScheduleDescriptors.GET_TIMES, this::times);
     }
 
     /** A schedule of a type that the caller may not use at all is not found. */

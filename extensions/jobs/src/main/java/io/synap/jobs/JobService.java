@@ -9,13 +9,10 @@ import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.http.WebhookClient;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -44,7 +41,6 @@ public final class JobService implements ExtensionService {
     private final JobDispatcher workers;
     private final PollingLoop watching = new PollingLoop("history", this::watch);
     private final PollingLoop scheduling;
-    private final Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
 
     /** Starts nothing. */
     public JobService(
@@ -53,7 +49,8 @@ public final class JobService implements ExtensionService {
             JobCounters counters,
             OutboundTransport outboundTransport,
             CompletionNotifier reports,
-            Parts parts) {
+            Parts parts,
+            ExtensionHandler.Registry handlers) {
         this.counters = counters;
         jobStore = new JobStore(store.client());
         JobRunHistory runs = new JobRunHistory(store, settings, counters, reports, this::touched);
@@ -69,14 +66,9 @@ public final class JobService implements ExtensionService {
         JobScheduler scheduler = new JobScheduler(store, settings, jobStore, runs);
         scheduling = new PollingLoop("scheduler", scheduler::publishDue);
         JobRunCommands runCommands = new JobRunCommands(store, jobStore, runs);
-        handlers.putAll(runCommands.handlers());
-        handlers.putAll(new JobTypeCommands(store, counters, jobStore, runs, webhooks).handlers());
-        handlers.putAll(new JobScheduleCommands(store, jobStore, scheduler, runCommands, scheduling::wake).handlers());
-    }
-
-    @Override
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return handlers;
+        runCommands.register(handlers);
+        new JobTypeCommands(store, counters, jobStore, runs, webhooks).register(handlers);
+        new JobScheduleCommands(store, jobStore, scheduler, runCommands, scheduling::wake).register(handlers);
     }
 
     /** The runs in the history that have this correlation id and that the caller may read, the oldest first. */

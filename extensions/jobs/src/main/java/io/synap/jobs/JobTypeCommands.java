@@ -22,7 +22,6 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -68,17 +67,18 @@ final class JobTypeCommands {
         this.webhooks = webhooks;
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                JobTypeDescriptors.CREATE_TYPE, request -> jobStore.with(contents -> create(contents, request)),
-                JobTypeDescriptors.LIST, this::list,
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(JobTypeDescriptors.CREATE_TYPE, request -> jobStore.with(contents -> create(contents, request)));
+        handlers.add(JobTypeDescriptors.LIST, this::list);
+        handlers.add(
                 JobTypeDescriptors.GET_TYPE,
-                        request -> ExtensionReply.of(json(
-                                jobStore.with(contents -> JobTypeRegistry.named(contents, request, Permission.READ)))),
-                JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.with(contents -> update(contents, request)),
+                request -> ExtensionReply.of(
+                        json(jobStore.with(contents -> JobTypeRegistry.named(contents, request, Permission.READ)))));
+        handlers.add(JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.with(contents -> update(contents, request)));
+        handlers.add(
                 JobTypeDescriptors.DELETE_TYPE,
-                        request -> jobStore.with(contents ->
-                                delete(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE))));
+                request -> jobStore.with(
+                        contents -> delete(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE))));
     }
 
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {

@@ -10,6 +10,7 @@ import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
@@ -49,7 +50,7 @@ public final class JobsExtension implements Extension {
     }
 
     @Override
-    public ExtensionService newService(ExtensionContext context) {
+    public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
         LogAnalysis logs = context.get(LogAnalysis.class);
         return new JobService(
                 logs.store(),
@@ -57,6 +58,7 @@ public final class JobsExtension implements Extension {
                 context.get(JobCounters.class),
                 context.get(OutboundTransport.class),
                 context.get(CompletionNotifier.class),
-                new JobService.Parts(context.get(RequestRollupJob.class), logs.projects()::removeIf));
+                new JobService.Parts(context.get(RequestRollupJob.class), logs.projects()::removeIf),
+                handlers);
     }
 }

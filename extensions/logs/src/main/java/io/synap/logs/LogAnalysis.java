@@ -43,10 +43,7 @@ import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogAnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.protocol.command.CommandSpec;
 import java.time.Clock;
-import java.util.HashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Log analysis in a server: its commands, and on a primary the sources and the worker. Thread-safe. */
@@ -61,11 +58,10 @@ public final class LogAnalysis implements ExtensionService {
     private final SemanticPatternSearch meaning;
     private final KnowledgeSuggester knowledge;
     private final BuiltInBenchmarkCommands benchmarks;
-    private final Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
     private volatile @Nullable LogMiningWorker worker;
 
     /** Starts nothing. */
-    LogAnalysis(ExtensionContext context) {
+    LogAnalysis(ExtensionContext context, ExtensionHandler.Registry handlers) {
         SynapClient client = context.get(SynapClient.class);
         store = new LogProjectStore(
                 client,
@@ -77,47 +73,42 @@ public final class LogAnalysis implements ExtensionService {
         index = new LogIndex(store);
         sources = new LogSourceSupervisor(store, context.get(LogSourceNetwork.class));
         meaning = new SemanticPatternSearch(store);
-        handlers.putAll(new SemanticSearchCommands(meaning).handlers());
+        new SemanticSearchCommands(meaning).register(handlers);
         knowledge = new KnowledgeSuggester(store, meaning::encoder);
-        handlers.putAll(new KnowledgeCommands(store, knowledge).handlers());
+        new KnowledgeCommands(store, knowledge).register(handlers);
         ai = new AiGateway(store, context.get(OutboundTransport.class));
-        handlers.putAll(ai.handlers());
-        handlers.putAll(new LogSourceCommands(store, sources).handlers());
+        ai.register(handlers);
+        new LogSourceCommands(store, sources).register(handlers);
         FileUploadCommands files = new FileUploadCommands(store, () -> worker != null);
-        handlers.putAll(files.handlers());
-        handlers.putAll(new PatternCommands(store).handlers());
-        handlers.putAll(new ClassificationCommands(store).handlers());
+        files.register(handlers);
+        new PatternCommands(store).register(handlers);
+        new ClassificationCommands(store).register(handlers);
         FullScanRunner calculations = new FullScanRunner(store);
-        handlers.putAll(new AnomalyCommands(store, calculations).handlers());
-        handlers.putAll(new CorrelationCommands(store, calculations).handlers());
-        handlers.putAll(new LogRecordCommands(store).handlers());
+        new AnomalyCommands(store, calculations).register(handlers);
+        new CorrelationCommands(store, calculations).register(handlers);
+        new LogRecordCommands(store).register(handlers);
         SearchCommands searches = new SearchCommands(store, index, meaning);
-        handlers.putAll(searches.handlers());
-        handlers.putAll(new SavedSearches(store, searches).handlers());
-        handlers.putAll(new LokiApi(store, index).handlers());
+        searches.register(handlers);
+        new SavedSearches(store, searches).register(handlers);
+        new LokiApi(store, index).register(handlers);
         analyses = new AnalysisCommands(store, context.get(CompletionNotifier.class), calculations);
-        handlers.putAll(analyses.handlers());
-        handlers.putAll(new PromptContextCommands(store).handlers());
-        handlers.putAll(new LogTicketCommands(store).handlers());
-        handlers.putAll(new BottleneckCommands(store, calculations).handlers());
+        analyses.register(handlers);
+        new PromptContextCommands(store).register(handlers);
+        new LogTicketCommands(store).register(handlers);
+        new BottleneckCommands(store, calculations).register(handlers);
         ReportExporter exports = new ReportExporter(store, knowledge);
-        handlers.putAll(new ExportCommands(store, exports).handlers());
+        new ExportCommands(store, exports).register(handlers);
         ShareLinkCommands shares = new ShareLinkCommands(store, exports, context.get(SharePasswordHasher.class));
-        handlers.putAll(shares.handlers());
+        shares.register(handlers);
         projects = new ProjectCommands(store, sources, files);
         projects.onRemoval(knowledge::forget);
         projects.onRemoval(shares::forget);
-        handlers.putAll(projects.handlers());
+        projects.register(handlers);
         shippers = new LogLineIngestCommands(store);
-        handlers.putAll(shippers.handlers());
-        handlers.putAll(new AssistantCommands(store, ai, meaning, knowledge).handlers());
+        shippers.register(handlers);
+        new AssistantCommands(store, ai, meaning, knowledge).register(handlers);
         benchmarks = new BuiltInBenchmarkCommands(store);
-        handlers.putAll(benchmarks.handlers());
-    }
-
-    @Override
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return handlers;
+        benchmarks.register(handlers);
     }
 
     public ProjectCommands projects() {

@@ -10,6 +10,7 @@ import static io.synap.extension.storage.StorageTrait.STATE_SHARE;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.logs.descriptor.AiProviderDescriptors;
@@ -82,8 +83,8 @@ public final class LogsExtension implements Extension {
     }
 
     @Override
-    public ExtensionService newService(ExtensionContext context) {
-        return new LogAnalysis(context);
+    public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
+        return new LogAnalysis(context, handlers);
     }
 
     @Override

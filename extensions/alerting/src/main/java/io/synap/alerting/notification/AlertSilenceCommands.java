@@ -16,7 +16,6 @@ import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -48,14 +47,10 @@ final class AlertSilenceCommands {
         this.catalogue = store.catalogue();
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                NotificationDescriptors.CREATE_SILENCE,
-                request -> catalogue.exclusively(() -> create(request)),
-                NotificationDescriptors.LIST_SILENCES,
-                this::list,
-                NotificationDescriptors.DELETE_SILENCE,
-                this::delete);
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(NotificationDescriptors.CREATE_SILENCE, request -> catalogue.exclusively(() -> create(request)));
+        handlers.add(NotificationDescriptors.LIST_SILENCES, this::list);
+        handlers.add(NotificationDescriptors.DELETE_SILENCE, this::delete);
     }
 
     private ExtensionReply create(ExtensionRequest request) {

@@ -24,7 +24,6 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -69,19 +68,15 @@ final class NotificationChannelCommands {
         this.users = users;
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                Map.entry(
-                        NotificationDescriptors.CREATE_CHANNEL,
-                        request -> catalogue.exclusively(() -> create(request))),
-                Map.entry(NotificationDescriptors.LIST_CHANNELS, this::list),
-                Map.entry(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(json(named(request)))),
-                Map.entry(
-                        NotificationDescriptors.UPDATE_CHANNEL,
-                        request -> catalogue.exclusively(() -> ExtensionReply.of(json(save(named(request), request))))),
-                Map.entry(
-                        NotificationDescriptors.DELETE_CHANNEL,
-                        request -> catalogue.exclusively(() -> delete(named(request)))));
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(NotificationDescriptors.CREATE_CHANNEL, request -> catalogue.exclusively(() -> create(request)));
+        handlers.add(NotificationDescriptors.LIST_CHANNELS, this::list);
+        handlers.add(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(json(named(request))));
+        handlers.add(
+                NotificationDescriptors.UPDATE_CHANNEL,
+                request -> catalogue.exclusively(() -> ExtensionReply.of(json(save(named(request), request)))));
+        handlers.add(
+                NotificationDescriptors.DELETE_CHANNEL, request -> catalogue.exclusively(() -> delete(named(request))));
     }
 
     private NotificationChannel named(ExtensionRequest request) {

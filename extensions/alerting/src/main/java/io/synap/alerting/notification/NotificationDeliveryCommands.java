@@ -19,7 +19,6 @@ import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -69,15 +68,14 @@ final class NotificationDeliveryCommands {
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                Map.entry(NotificationDescriptors.TEST_CHANNEL, request -> test(named(request))),
-                Map.entry(NotificationDescriptors.LIST_DEAD_NOTIFICATIONS, this::list),
-                Map.entry(NotificationDescriptors.REDRIVE_NOTIFICATIONS, this::redrive),
-                Map.entry(NotificationDescriptors.PURGE_DEAD_NOTIFICATIONS, request -> {
-                    NotificationChannel channel = named(request);
-                    return changed(channel, queues.deadLetters().purge(channel.queue()));
-                }));
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(NotificationDescriptors.TEST_CHANNEL, request -> test(named(request)));
+        handlers.add(NotificationDescriptors.LIST_DEAD_NOTIFICATIONS, this::list);
+        handlers.add(NotificationDescriptors.REDRIVE_NOTIFICATIONS, this::redrive);
+        handlers.add(NotificationDescriptors.PURGE_DEAD_NOTIFICATIONS, request -> {
+            NotificationChannel channel = named(request);
+            return changed(channel, queues.deadLetters().purge(channel.queue()));
+        });
     }
 
     private NotificationChannel named(ExtensionRequest request) {

@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Overflow;
@@ -7,6 +8,7 @@ import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.transport.Durability;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** The channels of all projects with their queues. It delivers while this server may write. Thread-safe. */
 public final class NotificationDispatcher {
@@ -49,6 +52,20 @@ public final class NotificationDispatcher {
                 store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
         this.sender = new NotificationSender(rooms::publish, settings, outboundTransport, store.clock());
         this.queues = store.client().queues(Codec.bytes()).blocking();
+    }
+
+    /**
+     * Adds the commands on channels, silences and the history.
+     *
+     * @param users gives the ids of the rules of a project that notify a channel
+     */
+    public void register(ExtensionHandler.Registry handlers, BiFunction<String, String, List<String>> users) {
+        new NotificationChannelCommands(store, this, users).register(handlers);
+        new NotificationDeliveryCommands(store, this).register(handlers);
+        new AlertSilenceCommands(store).register(handlers);
+        handlers.add(
+                NotificationDescriptors.ALERT_HISTORY,
+                request -> AlertHistory.list(store.rooms(request.project()), request));
     }
 
     public void start() {

@@ -20,7 +20,6 @@ import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -92,17 +91,16 @@ final class AlertRuleCommands {
         this.channels = channels;
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                Map.entry(AlertRuleDescriptors.CREATE_ALERT_RULE, request -> save(request, () -> unused(request))),
-                Map.entry(
-                        AlertRuleDescriptors.LIST_ALERT_RULES,
-                        request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json)),
-                Map.entry(AlertRuleDescriptors.GET_ALERT_RULE, request -> show(named(request))),
-                Map.entry(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> named(request))),
-                Map.entry(AlertRuleDescriptors.DELETE_ALERT_RULE, this::delete),
-                Map.entry(AlertRuleDescriptors.TRY_ALERT_RULE, this::dryRun),
-                Map.entry(AlertRuleDescriptors.LIST_ALERTS, this::active));
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(AlertRuleDescriptors.CREATE_ALERT_RULE, request -> save(request, () -> unused(request)));
+        handlers.add(
+                AlertRuleDescriptors.LIST_ALERT_RULES,
+                request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json));
+        handlers.add(AlertRuleDescriptors.GET_ALERT_RULE, request -> show(named(request)));
+        handlers.add(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> named(request)));
+        handlers.add(AlertRuleDescriptors.DELETE_ALERT_RULE, this::delete);
+        handlers.add(AlertRuleDescriptors.TRY_ALERT_RULE, this::dryRun);
+        handlers.add(AlertRuleDescriptors.LIST_ALERTS, this::active);
     }
 
     private AlertRule named(ExtensionRequest request) {

@@ -1,7 +1,6 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertCounters;
-import io.synap.alerting.notification.NotificationCommands;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.alerting.notification.NotificationSettings;
 import io.synap.extension.ExtensionService;
@@ -11,7 +10,6 @@ import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
@@ -70,11 +68,9 @@ public final class AlertService implements ExtensionService {
         this.channels = new NotificationDispatcher(store, counters, settings, outboundTransport);
     }
 
-    @Override
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        Map<CommandSpec, ExtensionHandler> all = new HashMap<>(new AlertRuleCommands(store, this, channels).handlers());
-        all.putAll(NotificationCommands.handlers(store, channels, this::rulesOfChannel));
-        return all;
+    public void register(ExtensionHandler.Registry handlers) {
+        new AlertRuleCommands(store, this, channels).register(handlers);
+        channels.register(handlers, this::rulesOfChannel);
     }
 
     private List<String> rulesOfChannel(String project, String channel) {

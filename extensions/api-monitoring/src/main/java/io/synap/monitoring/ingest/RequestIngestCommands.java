@@ -12,9 +12,7 @@ import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.request.HttpCapture;
 import io.synap.monitoring.request.RequestCounters;
-import io.synap.protocol.command.CommandSpec;
 import java.io.IOException;
-import java.util.Map;
 import java.util.function.BiConsumer;
 
 /** The commands that ingest request records. They share the heap budget with log ingestion. Thread-safe. */
@@ -38,12 +36,10 @@ public final class RequestIngestCommands {
         this.captures = captures;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                RequestRecordDescriptors.PUSH,
-                this::push,
-                RequestRecordDescriptors.OTLP,
-                LogLineIngestCommands.refusing(new OtlpLogsProtocol(), this::traces));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(RequestRecordDescriptors.PUSH, this::push);
+        handlers.add(
+                RequestRecordDescriptors.OTLP, LogLineIngestCommands.refusing(new OtlpLogsProtocol(), this::traces));
     }
 
     private ExtensionReply push(ExtensionRequest request) throws IOException {

@@ -16,7 +16,6 @@ import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.monitoring.descriptor.ReplayDescriptors;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -47,16 +46,16 @@ public final class RequestReplayCommands {
         this.replayer = new RequestReplayer(settings, outboundTransport);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                ReplayDescriptors.LIST, this::list,
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(ReplayDescriptors.LIST, this::list);
+        handlers.add(
                 ReplayDescriptors.GET,
-                        request -> ExtensionReply.of(
-                                snapshots.get(id(request, Permission.READ)).json()),
-                ReplayDescriptors.DELETE, this::delete,
-                ReplayDescriptors.SEND, this::send,
-                ReplayDescriptors.GET_SETTINGS, request -> settings(request.project()),
-                ReplayDescriptors.CONFIGURE_COMMAND, this::configure);
+                request -> ExtensionReply.of(
+                        snapshots.get(id(request, Permission.READ)).json()));
+        handlers.add(ReplayDescriptors.DELETE, this::delete);
+        handlers.add(ReplayDescriptors.SEND, this::send);
+        handlers.add(ReplayDescriptors.GET_SETTINGS, request -> settings(request.project()));
+        handlers.add(ReplayDescriptors.CONFIGURE_COMMAND, this::configure);
     }
 
     private static String id(ExtensionRequest request, Permission right) {

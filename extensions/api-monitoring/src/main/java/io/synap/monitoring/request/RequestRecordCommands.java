@@ -14,10 +14,8 @@ import io.synap.logs.query.records.LogRecordPager;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.monitoring.descriptor.RequestRecordDescriptors;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -71,8 +69,8 @@ public final class RequestRecordCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(RequestRecordDescriptors.LIST_REQUESTS, this::list);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(RequestRecordDescriptors.LIST_REQUESTS, this::list);
     }
 
     private ExtensionReply list(ExtensionRequest request) {

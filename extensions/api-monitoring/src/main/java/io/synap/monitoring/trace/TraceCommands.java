@@ -14,7 +14,6 @@ import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.descriptor.TraceDescriptors;
 import io.synap.monitoring.replay.RequestSnapshotStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -54,8 +53,8 @@ public final class TraceCommands {
         this.jobs = jobs;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(TraceDescriptors.GET, this::get);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(TraceDescriptors.GET, this::get);
     }
 
     private ExtensionReply get(ExtensionRequest request) {

@@ -11,7 +11,6 @@ import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.descriptor.RequestMetricDescriptors;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.Map;
@@ -52,13 +51,12 @@ public final class RequestMetricCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                Map.entry(RequestMetricDescriptors.LIST_METRICS, this::list),
-                Map.entry(RequestMetricDescriptors.GET_AGGREGATE, this::aggregate),
-                Map.entry(RequestMetricDescriptors.LIST_ENDPOINTS, this::endpoints),
-                Map.entry(RequestMetricDescriptors.LIST_COUNTRIES, this::countries),
-                Map.entry(RequestMetricDescriptors.LIST_STATUS, this::status));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(RequestMetricDescriptors.LIST_METRICS, this::list);
+        handlers.add(RequestMetricDescriptors.GET_AGGREGATE, this::aggregate);
+        handlers.add(RequestMetricDescriptors.LIST_ENDPOINTS, this::endpoints);
+        handlers.add(RequestMetricDescriptors.LIST_COUNTRIES, this::countries);
+        handlers.add(RequestMetricDescriptors.LIST_STATUS, this::status);
     }
 
     private List<String> projects(ExtensionRequest request) {

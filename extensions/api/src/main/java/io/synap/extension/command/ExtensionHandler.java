@@ -5,6 +5,11 @@ import java.io.IOException;
 
 /** Executes a {@link CommandSpec}, on a thread that may wait. Thread-safe. */
 public interface ExtensionHandler {
+    /** Collects the handlers while the services are created. Confined to that thread. */
+    interface Registry {
+        void add(CommandSpec command, ExtensionHandler handler);
+    }
+
     /**
      * Returns the answer. The code of a {@code SynapException} or a {@code SynapClientException} reaches the caller.
      *

@@ -18,7 +18,6 @@ import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.logs.descriptor.AssistantDescriptors;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -59,19 +58,20 @@ public final class AssistantCommands {
         this.knowledge = knowledge;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(
                 AssistantDescriptors.EXPLAIN,
-                        request -> reply(
-                                request,
-                                AssistantQuery.toExplain(request),
-                                request.header("accept").contains(EVENTS)),
+                request -> reply(
+                        request,
+                        AssistantQuery.toExplain(request),
+                        request.header("accept").contains(EVENTS)));
+        handlers.add(
                 AssistantDescriptors.CHAT,
-                        request -> reply(
-                                request,
-                                AssistantQuery.toChat(request),
-                                request.header("accept").contains(EVENTS)
-                                        || !request.header("accept").contains(JSON)));
+                request -> reply(
+                        request,
+                        AssistantQuery.toChat(request),
+                        request.header("accept").contains(EVENTS)
+                                || !request.header("accept").contains(JSON)));
     }
 
     private ExtensionReply reply(ExtensionRequest request, AssistantQuery query, boolean streamsByDefault)

@@ -12,14 +12,11 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.ExportDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /** The routes that export analyses and records. Thread-safe. */
@@ -32,16 +29,14 @@ public final class ExportCommands {
         this.exports = exports;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        Map<CommandSpec, ExtensionHandler> all = new HashMap<>();
-        all.put(ExportDescriptors.EXPORT_ANALYSIS_HTML, request -> ofAnalysis(request, ExportFormat.HTML));
-        all.put(ExportDescriptors.EXPORT_ANALYSIS_JSON, request -> ofAnalysis(request, ExportFormat.JSON));
-        all.put(ExportDescriptors.EXPORT_ANALYSIS_JSONL, request -> ofAnalysis(request, ExportFormat.JSONL));
-        all.put(ExportDescriptors.EXPORT_ANALYSIS_CSV, request -> ofAnalysis(request, ExportFormat.CSV));
-        all.put(ExportDescriptors.EXPORT_RECORDS_JSON, request -> ofRecords(request, ExportFormat.JSON));
-        all.put(ExportDescriptors.EXPORT_RECORDS_JSONL, request -> ofRecords(request, ExportFormat.JSONL));
-        all.put(ExportDescriptors.EXPORT_RECORDS_CSV, request -> ofRecords(request, ExportFormat.CSV));
-        return all;
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(ExportDescriptors.EXPORT_ANALYSIS_HTML, request -> ofAnalysis(request, ExportFormat.HTML));
+        handlers.add(ExportDescriptors.EXPORT_ANALYSIS_JSON, request -> ofAnalysis(request, ExportFormat.JSON));
+        handlers.add(ExportDescriptors.EXPORT_ANALYSIS_JSONL, request -> ofAnalysis(request, ExportFormat.JSONL));
+        handlers.add(ExportDescriptors.EXPORT_ANALYSIS_CSV, request -> ofAnalysis(request, ExportFormat.CSV));
+        handlers.add(ExportDescriptors.EXPORT_RECORDS_JSON, request -> ofRecords(request, ExportFormat.JSON));
+        handlers.add(ExportDescriptors.EXPORT_RECORDS_JSONL, request -> ofRecords(request, ExportFormat.JSONL));
+        handlers.add(ExportDescriptors.EXPORT_RECORDS_CSV, request -> ofRecords(request, ExportFormat.CSV));
     }
 
     private ExtensionReply ofRecords(ExtensionRequest request, ExportFormat format) {

@@ -22,10 +22,9 @@ public final class ExtensionRuntime {
     ExtensionRuntime(ExtensionContext context) {
         this.context = context;
         for (Extension extension : ExtensionRegistry.ALL) {
-            ExtensionService service = extension.newService(context);
+            ExtensionService service = extension.newService(context, handlers::put);
             context.add(service);
             services.add(service);
-            handlers.putAll(service.handlers());
         }
     }
 

@@ -261,7 +261,8 @@ class JobsTest {
                 SERVER.component(JobCounters.class),
                 outboundTransport,
                 (_, _, _, _, _) -> {},
-                new JobService.Parts(Map::of, (_, _) -> false));
+                new JobService.Parts(Map::of, (_, _) -> false),
+                (_, _) -> {});
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");
         try {

@@ -140,7 +140,8 @@ class SchedulesTest {
                 new JobCounters(),
                 NOWHERE,
                 (_, _, _, _, _) -> {},
-                new JobService.Parts(Map::of, (_, _) -> false));
+                new JobService.Parts(Map::of, (_, _) -> false),
+                (_, _) -> {});
         deposed.start();
         try {
             Eventually.until(() -> phase.get() == 1);

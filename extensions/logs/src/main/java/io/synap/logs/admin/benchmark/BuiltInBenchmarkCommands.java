@@ -15,7 +15,6 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.BenchmarkDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -37,18 +36,18 @@ public final class BuiltInBenchmarkCommands {
         this.runner = new BenchmarkRunner(store);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                BenchmarkDescriptors.START, this::begin,
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(BenchmarkDescriptors.START, this::begin);
+        handlers.add(
                 BenchmarkDescriptors.LIST,
-                        _ -> ExtensionReply.of(Map.of(
-                                "benchmarks",
-                                runner.runs().stream()
-                                        .map(BuiltInBenchmarkCommands::shown)
-                                        .toList())),
-                BenchmarkDescriptors.GET, request -> ExtensionReply.of(shown(find(request.text(ID)))),
-                BenchmarkDescriptors.REPORT, request -> BenchmarkHtmlReport.of(find(request.text(ID))),
-                BenchmarkDescriptors.CANCEL, this::cancel);
+                _ -> ExtensionReply.of(Map.of(
+                        "benchmarks",
+                        runner.runs().stream()
+                                .map(BuiltInBenchmarkCommands::shown)
+                                .toList())));
+        handlers.add(BenchmarkDescriptors.GET, request -> ExtensionReply.of(shown(find(request.text(ID)))));
+        handlers.add(BenchmarkDescriptors.REPORT, request -> BenchmarkHtmlReport.of(find(request.text(ID))));
+        handlers.add(BenchmarkDescriptors.CANCEL, this::cancel);
     }
 
     /** Removes the data of a run that a crash has ended. Does not wait. */

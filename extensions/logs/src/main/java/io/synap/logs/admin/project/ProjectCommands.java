@@ -24,7 +24,6 @@ import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -34,7 +33,6 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -78,19 +76,17 @@ public final class ProjectCommands {
         removalListeners.add(listener);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                Map.entry(ProjectDescriptors.CREATE_PROJECT, this::create),
-                Map.entry(ProjectDescriptors.LIST_PROJECTS, this::list),
-                Map.entry(
-                        ProjectDescriptors.GET_PROJECT,
-                        request -> ExtensionReply.of(json(catalogue.project(request.project())))),
-                Map.entry(ProjectDescriptors.UPDATE_PROJECT, this::update),
-                Map.entry(ProjectDescriptors.DELETE_PROJECT, request -> delete(request.project(), request.flag(HARD))),
-                Map.entry(ProjectDescriptors.RESTORE_PROJECT, this::restore),
-                Map.entry(
-                        ProjectDescriptors.STATS,
-                        request -> ExtensionReply.of(ProjectStatistics.of(store, request.project()))));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(ProjectDescriptors.CREATE_PROJECT, this::create);
+        handlers.add(ProjectDescriptors.LIST_PROJECTS, this::list);
+        handlers.add(
+                ProjectDescriptors.GET_PROJECT,
+                request -> ExtensionReply.of(json(catalogue.project(request.project()))));
+        handlers.add(ProjectDescriptors.UPDATE_PROJECT, this::update);
+        handlers.add(ProjectDescriptors.DELETE_PROJECT, request -> delete(request.project(), request.flag(HARD)));
+        handlers.add(ProjectDescriptors.RESTORE_PROJECT, this::restore);
+        handlers.add(
+                ProjectDescriptors.STATS, request -> ExtensionReply.of(ProjectStatistics.of(store, request.project())));
     }
 
     private ExtensionReply create(ExtensionRequest request) {

@@ -15,11 +15,9 @@ import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,8 +35,8 @@ public final class AnomalyCommands {
         this.calculations = calculations;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(FindingDescriptors.FIND_ANOMALIES, calculations.handler(this::find));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(FindingDescriptors.FIND_ANOMALIES, calculations.handler(this::find));
     }
 
     private ObjectNode find(ExtensionRequest request, Duration time) {

@@ -25,7 +25,6 @@ import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -70,26 +69,26 @@ public final class ClassificationCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                ClassificationDescriptors.GET_RULES, request -> shown(storedRules(request)),
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(ClassificationDescriptors.GET_RULES, request -> shown(storedRules(request)));
+        handlers.add(
                 ClassificationDescriptors.SET_RULES,
-                        request -> setRules(
-                                request,
-                                sentRules(request)
-                                        .orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))),
+                request -> setRules(
+                        request,
+                        sentRules(request).orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))));
+        handlers.add(
                 ClassificationDescriptors.GET_RULES_FILE,
-                        request -> new ExtensionReply.Bytes(
-                                200,
-                                Map.of("Content-Type", "application/yaml"),
-                                StandardCharsets.UTF_8.encode(storedRules(request))),
-                ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, file(request)),
-                ClassificationDescriptors.CLASSIFY, this::classify,
-                ClassificationDescriptors.CORRECT_PATTERN, this::correct,
-                ClassificationDescriptors.UNDO_CORRECTION, this::undo,
+                request -> new ExtensionReply.Bytes(
+                        200,
+                        Map.of("Content-Type", "application/yaml"),
+                        StandardCharsets.UTF_8.encode(storedRules(request))));
+        handlers.add(ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, file(request)));
+        handlers.add(ClassificationDescriptors.CLASSIFY, this::classify);
+        handlers.add(ClassificationDescriptors.CORRECT_PATTERN, this::correct);
+        handlers.add(ClassificationDescriptors.UNDO_CORRECTION, this::undo);
+        handlers.add(
                 ClassificationDescriptors.LIST_CORRECTIONS,
-                        request ->
-                                CORRECTIONS.answer(request, room(request).read().corrections().stream(), each -> each));
+                request -> CORRECTIONS.answer(request, room(request).read().corrections().stream(), each -> each));
     }
 
     private ClassificationRuleStore room(ExtensionRequest request) {

@@ -25,7 +25,6 @@ import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.query.records.FilteredRecordScan.Progress;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import java.time.Duration;
 import java.util.List;
@@ -48,13 +47,14 @@ public final class CorrelationCommands {
         this.calculations = calculations;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(
                 FindingDescriptors.FIND_CORRELATIONS,
-                        calculations.handler((request, time) -> find(request, time, false)),
+                calculations.handler((request, time) -> find(request, time, false)));
+        handlers.add(
                 FindingDescriptors.FIND_ERROR_CORRELATIONS,
-                        calculations.handler((request, time) -> find(request, time, true)),
-                FindingDescriptors.MULTI_LOG, calculations.handler(this::multiLog));
+                calculations.handler((request, time) -> find(request, time, true)));
+        handlers.add(FindingDescriptors.MULTI_LOG, calculations.handler(this::multiLog));
     }
 
     /** The project of the request and its further ones. The right is checked first, so that it hides whether one exists. */

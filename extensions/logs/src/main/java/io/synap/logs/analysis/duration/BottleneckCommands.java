@@ -10,9 +10,7 @@ import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import java.time.Duration;
-import java.util.Map;
 
 /** Finds the bottlenecks among the records of a project while the caller waits. Thread-safe. */
 public final class BottleneckCommands {
@@ -26,8 +24,8 @@ public final class BottleneckCommands {
         this.calculations = calculations;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(FindingDescriptors.BOTTLENECKS_COMMAND, calculations.handler(this::find));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(FindingDescriptors.BOTTLENECKS_COMMAND, calculations.handler(this::find));
     }
 
     private ObjectNode find(ExtensionRequest request, Duration time) {

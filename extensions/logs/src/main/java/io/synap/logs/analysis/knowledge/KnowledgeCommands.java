@@ -15,7 +15,6 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.logs.descriptor.KnowledgeDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -93,22 +92,21 @@ public final class KnowledgeCommands {
         return row -> field.apply(row.entry().content());
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
+    public void register(ExtensionHandler.Registry handlers) {
         KnowledgeImportExport transfer = new KnowledgeImportExport(store, knowledgeStore, editor);
-        return Map.ofEntries(
-                Map.entry(KnowledgeDescriptors.CREATE, showing(editor::create)),
-                Map.entry(KnowledgeDescriptors.UPDATE, showing(editor::update)),
-                Map.entry(KnowledgeDescriptors.DELETE, changing(editor::delete)),
-                Map.entry(KnowledgeDescriptors.RESTORE, showing(editor::restore)),
-                Map.entry(KnowledgeDescriptors.VOTE, showing(editor::vote)),
-                Map.entry(KnowledgeDescriptors.UNDO_VOTE, showing(editor::undoVote)),
-                Map.entry(KnowledgeDescriptors.IMPORT, changing(transfer::load)),
-                Map.entry(KnowledgeDescriptors.EXPORT, transfer::export),
-                Map.entry(KnowledgeDescriptors.LIST, this::list),
-                Map.entry(KnowledgeDescriptors.LIST_PUBLIC, this::listPublic),
-                Map.entry(KnowledgeDescriptors.GET, this::get),
-                Map.entry(KnowledgeDescriptors.VERSIONS, this::versions),
-                Map.entry(KnowledgeDescriptors.SUGGEST, this::suggest));
+        handlers.add(KnowledgeDescriptors.CREATE, showing(editor::create));
+        handlers.add(KnowledgeDescriptors.UPDATE, showing(editor::update));
+        handlers.add(KnowledgeDescriptors.DELETE, changing(editor::delete));
+        handlers.add(KnowledgeDescriptors.RESTORE, showing(editor::restore));
+        handlers.add(KnowledgeDescriptors.VOTE, showing(editor::vote));
+        handlers.add(KnowledgeDescriptors.UNDO_VOTE, showing(editor::undoVote));
+        handlers.add(KnowledgeDescriptors.IMPORT, changing(transfer::load));
+        handlers.add(KnowledgeDescriptors.EXPORT, transfer::export);
+        handlers.add(KnowledgeDescriptors.LIST, this::list);
+        handlers.add(KnowledgeDescriptors.LIST_PUBLIC, this::listPublic);
+        handlers.add(KnowledgeDescriptors.GET, this::get);
+        handlers.add(KnowledgeDescriptors.VERSIONS, this::versions);
+        handlers.add(KnowledgeDescriptors.SUGGEST, this::suggest);
     }
 
     private ExtensionHandler changing(Function<ExtensionRequest, JsonNode> change) {

@@ -26,7 +26,6 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectCheckpoint;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.WorkerControlEvent;
-import io.synap.protocol.command.CommandSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -79,15 +78,15 @@ public final class PatternCommands {
         this.classes = new CachingPatternClassifier(store);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                PatternDescriptors.LIST_PATTERNS, this::list,
-                PatternDescriptors.GET_PATTERN, request -> ExtensionReply.of(details(rooms(request), id(request))),
-                PatternDescriptors.UPDATE_PATTERN, this::update,
-                PatternDescriptors.MERGE_PATTERNS, this::merge,
-                PatternDescriptors.SPLIT_PATTERN, this::split,
-                PatternDescriptors.UNDO_SPLIT, request -> edit(request, PatternEdit.undoSplit(id(request))),
-                PatternDescriptors.REMINE, this::remine);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(PatternDescriptors.LIST_PATTERNS, this::list);
+        handlers.add(
+                PatternDescriptors.GET_PATTERN, request -> ExtensionReply.of(details(rooms(request), id(request))));
+        handlers.add(PatternDescriptors.UPDATE_PATTERN, this::update);
+        handlers.add(PatternDescriptors.MERGE_PATTERNS, this::merge);
+        handlers.add(PatternDescriptors.SPLIT_PATTERN, this::split);
+        handlers.add(PatternDescriptors.UNDO_SPLIT, request -> edit(request, PatternEdit.undoSplit(id(request))));
+        handlers.add(PatternDescriptors.REMINE, this::remine);
     }
 
     private ProjectRooms rooms(ExtensionRequest request) {

@@ -26,12 +26,10 @@ import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.AnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.UnaryOperator;
@@ -60,14 +58,13 @@ public final class AnalysisCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                AnalysisDescriptors.START_ANALYSIS, this::accept,
-                AnalysisDescriptors.LIST_ANALYSES, this::list,
-                AnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(shown(find(id(request)))),
-                AnalysisDescriptors.DELETE_ANALYSIS, this::delete,
-                AnalysisDescriptors.COMPARE_ANALYSES, this::compare,
-                AnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(AnalysisDescriptors.START_ANALYSIS, this::accept);
+        handlers.add(AnalysisDescriptors.LIST_ANALYSES, this::list);
+        handlers.add(AnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(shown(find(id(request)))));
+        handlers.add(AnalysisDescriptors.DELETE_ANALYSIS, this::delete);
+        handlers.add(AnalysisDescriptors.COMPARE_ANALYSES, this::compare);
+        handlers.add(AnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
     }
 
     /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */

@@ -8,7 +8,6 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.descriptor.AiProviderDescriptors;
-import io.synap.protocol.command.CommandSpec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -24,16 +23,16 @@ record AiCommands(AiGateway ai, AiProviderRegistry choices) {
 
     private static final int TEST_TOKENS = 1024;
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                AiProviderDescriptors.GET_AI, request -> shown(request.project()),
-                AiProviderDescriptors.SET_AI, request -> choose(request, Optional.of(order(request))),
-                AiProviderDescriptors.RESET_AI, request -> choose(request, Optional.empty()),
-                AiProviderDescriptors.TEST_AI, this::test,
-                AiProviderDescriptors.LIST_BREAKERS, _ -> breakers(),
-                AiProviderDescriptors.RESET_BREAKERS, this::resetBreakers,
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(AiProviderDescriptors.GET_AI, request -> shown(request.project()));
+        handlers.add(AiProviderDescriptors.SET_AI, request -> choose(request, Optional.of(order(request))));
+        handlers.add(AiProviderDescriptors.RESET_AI, request -> choose(request, Optional.empty()));
+        handlers.add(AiProviderDescriptors.TEST_AI, this::test);
+        handlers.add(AiProviderDescriptors.LIST_BREAKERS, _ -> breakers());
+        handlers.add(AiProviderDescriptors.RESET_BREAKERS, this::resetBreakers);
+        handlers.add(
                 AiProviderDescriptors.CLEAR_CACHE,
-                        _ -> ExtensionReply.of(Map.of("cleared", ai.cache().clear())));
+                _ -> ExtensionReply.of(Map.of("cleared", ai.cache().clear())));
     }
 
     private static List<String> order(ExtensionRequest request) {

@@ -4,13 +4,11 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -78,8 +76,8 @@ public final class AiGateway {
         this.choices = new AiProviderRegistry(store, outboundTransport);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return new AiCommands(this, choices).handlers();
+    public void register(ExtensionHandler.Registry handlers) {
+        new AiCommands(this, choices).register(handlers);
     }
 
     /**

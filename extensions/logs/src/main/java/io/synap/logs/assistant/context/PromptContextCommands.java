@@ -14,8 +14,6 @@ import io.synap.extension.tokenbudget.TokenBudget;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
-import java.util.Map;
 
 /** Returns an analysis' context within a token budget. Thread-safe. */
 public final class PromptContextCommands {
@@ -28,8 +26,8 @@ public final class PromptContextCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(TicketDescriptors.CONTEXT, this::get);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(TicketDescriptors.CONTEXT, this::get);
     }
 
     private ExtensionReply get(ExtensionRequest request) {

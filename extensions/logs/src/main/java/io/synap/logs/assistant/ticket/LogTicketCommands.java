@@ -30,11 +30,9 @@ import io.synap.logs.assistant.context.AnalysisPromptContext;
 import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -54,13 +52,12 @@ public final class LogTicketCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                TicketDescriptors.CREATE_TICKET, this::create,
-                TicketDescriptors.LIST_TICKETS, this::list,
-                TicketDescriptors.GET_TICKET, request -> ExtensionReply.of(linked(request, json(get(request)))),
-                TicketDescriptors.UPDATE_TICKET, this::update,
-                TicketDescriptors.DELETE_TICKET, this::delete);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(TicketDescriptors.CREATE_TICKET, this::create);
+        handlers.add(TicketDescriptors.LIST_TICKETS, this::list);
+        handlers.add(TicketDescriptors.GET_TICKET, request -> ExtensionReply.of(linked(request, json(get(request)))));
+        handlers.add(TicketDescriptors.UPDATE_TICKET, this::update);
+        handlers.add(TicketDescriptors.DELETE_TICKET, this::delete);
     }
 
     private ExtensionReply create(ExtensionRequest request) {

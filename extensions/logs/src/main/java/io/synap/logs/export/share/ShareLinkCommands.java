@@ -17,7 +17,6 @@ import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.ReportExporter;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -48,16 +47,11 @@ public final class ShareLinkCommands {
                 new ShareLinkRequest.Site(store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                ShareLinkDescriptors.CREATE_SHARE,
-                this::create,
-                ShareLinkDescriptors.LIST_SHARES,
-                this::list,
-                ShareLinkDescriptors.REVOKE_SHARE,
-                this::revoke,
-                ShareLinkDescriptors.OPEN_SHARE,
-                this::open);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(ShareLinkDescriptors.CREATE_SHARE, this::create);
+        handlers.add(ShareLinkDescriptors.LIST_SHARES, this::list);
+        handlers.add(ShareLinkDescriptors.REVOKE_SHARE, this::revoke);
+        handlers.add(ShareLinkDescriptors.OPEN_SHARE, this::open);
     }
 
     /** Removes the links of a project that is deleted. */

@@ -12,7 +12,6 @@ import io.synap.extension.command.StorageErrorMapper;
 import io.synap.logs.descriptor.LogIngestDescriptors;
 import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -43,15 +42,14 @@ public final class LogLineIngestCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                LogIngestDescriptors.INGEST, this::ingest,
-                LogIngestDescriptors.PUSH, this::push,
-                LogIngestDescriptors.LOKI, handler(new LokiPushProtocol()),
-                LogIngestDescriptors.OTLP, handler(new OtlpLogsProtocol()),
-                LogIngestDescriptors.GELF, handler(new GelfHttpProtocol()),
-                LogIngestDescriptors.BULK, handler(new ElasticsearchBulkProtocol()),
-                LogIngestDescriptors.BULK_INFO, request -> ElasticsearchBulkProtocol.info());
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogIngestDescriptors.INGEST, this::ingest);
+        handlers.add(LogIngestDescriptors.PUSH, this::push);
+        handlers.add(LogIngestDescriptors.LOKI, handler(new LokiPushProtocol()));
+        handlers.add(LogIngestDescriptors.OTLP, handler(new OtlpLogsProtocol()));
+        handlers.add(LogIngestDescriptors.GELF, handler(new GelfHttpProtocol()));
+        handlers.add(LogIngestDescriptors.BULK, handler(new ElasticsearchBulkProtocol()));
+        handlers.add(LogIngestDescriptors.BULK_INFO, request -> ElasticsearchBulkProtocol.info());
     }
 
     private ExtensionReply ingest(ExtensionRequest request) {

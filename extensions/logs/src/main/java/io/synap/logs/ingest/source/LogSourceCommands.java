@@ -15,7 +15,6 @@ import io.synap.logs.descriptor.LogSourceDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.logs.store.LogSourceProgress;
-import io.synap.protocol.command.CommandSpec;
 import java.util.Map;
 import java.util.UUID;
 
@@ -49,18 +48,15 @@ public final class LogSourceCommands {
         this.sources = sources;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                LogSourceDescriptors.CREATE_SOURCE,
-                this::create,
-                LogSourceDescriptors.LIST_SOURCES,
-                this::list,
-                LogSourceDescriptors.GET_SOURCE,
-                this::get,
-                LogSourceDescriptors.STOP_SOURCE,
-                request -> show(sources.stop(request.project(), request.text(ID))),
-                LogSourceDescriptors.START_SOURCE,
-                request -> show(sources.start(request.project(), request.text(ID))),
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogSourceDescriptors.CREATE_SOURCE, this::create);
+        handlers.add(LogSourceDescriptors.LIST_SOURCES, this::list);
+        handlers.add(LogSourceDescriptors.GET_SOURCE, this::get);
+        handlers.add(
+                LogSourceDescriptors.STOP_SOURCE, request -> show(sources.stop(request.project(), request.text(ID))));
+        handlers.add(
+                LogSourceDescriptors.START_SOURCE, request -> show(sources.start(request.project(), request.text(ID))));
+        handlers.add(
                 LogSourceDescriptors.DELETE_SOURCE,
                 request -> show(sources.delete(request.project(), request.text(ID), request.flag(HARD))));
     }

@@ -20,7 +20,6 @@ import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.WorkerControlEvent;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -75,16 +74,11 @@ public final class FileUploadCommands {
         this.isPrimary = isPrimary;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                FileUploadDescriptors.UPLOAD_FILE,
-                this::upload,
-                FileUploadDescriptors.LIST_FILES,
-                this::list,
-                FileUploadDescriptors.GET_FILE,
-                this::get,
-                FileUploadDescriptors.DELETE_FILE,
-                this::delete);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(FileUploadDescriptors.UPLOAD_FILE, this::upload);
+        handlers.add(FileUploadDescriptors.LIST_FILES, this::list);
+        handlers.add(FileUploadDescriptors.GET_FILE, this::get);
+        handlers.add(FileUploadDescriptors.DELETE_FILE, this::delete);
     }
 
     /** Ends the uploads to a project that has been deleted. They append no line after this has returned. */

@@ -10,12 +10,10 @@ import io.synap.logs.descriptor.LokiDescriptors;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 
 /** The commands of Loki's query API. Thread-safe. */
 public final class LokiApi {
@@ -49,28 +47,28 @@ public final class LokiApi {
         return named.isEmpty() ? "default" : named;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                handler(LokiDescriptors.LOKI_QUERY, LokiQueryExecutor::instant),
-                handler(LokiDescriptors.LOKI_QUERY_RANGE, LokiQueryExecutor::range),
-                handler(LokiDescriptors.LOKI_LABELS, LokiLabelQueries::labels),
-                handler(LokiDescriptors.LOKI_LABEL_VALUES, LokiLabelQueries::values),
-                handler(LokiDescriptors.LOKI_SERIES, LokiLabelQueries::series),
-                handler(LokiDescriptors.LOKI_STATS, LokiLabelQueries::stats),
-                handler(LokiDescriptors.LOKI_VOLUME, call -> new LokiVolumeQuery(call).total()),
-                handler(LokiDescriptors.LOKI_VOLUME_RANGE, call -> new LokiVolumeQuery(call).range()),
-                handler(
-                        LokiDescriptors.LOKI_PATTERNS,
-                        call -> new LokiPatternQuery(call, new StoredPatternReader(store.rooms(call.project())))
-                                .answer()),
-                handler(LokiDescriptors.LOKI_DETECTED_LABELS, LokiLabelQueries::detectedLabels),
-                handler(LokiDescriptors.LOKI_DETECTED_FIELDS, call -> new LokiDetectedFields(call).names()),
-                handler(LokiDescriptors.LOKI_FIELD_VALUES, call -> new LokiDetectedFields(call).values()),
-                handler(LokiDescriptors.LOKI_BUILD_INFO, call -> call.out().writeStringField("version", LOKI_VERSION)));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LokiDescriptors.LOKI_QUERY, handler(LokiQueryExecutor::instant));
+        handlers.add(LokiDescriptors.LOKI_QUERY_RANGE, handler(LokiQueryExecutor::range));
+        handlers.add(LokiDescriptors.LOKI_LABELS, handler(LokiLabelQueries::labels));
+        handlers.add(LokiDescriptors.LOKI_LABEL_VALUES, handler(LokiLabelQueries::values));
+        handlers.add(LokiDescriptors.LOKI_SERIES, handler(LokiLabelQueries::series));
+        handlers.add(LokiDescriptors.LOKI_STATS, handler(LokiLabelQueries::stats));
+        handlers.add(LokiDescriptors.LOKI_VOLUME, handler(call -> new LokiVolumeQuery(call).total()));
+        handlers.add(LokiDescriptors.LOKI_VOLUME_RANGE, handler(call -> new LokiVolumeQuery(call).range()));
+        handlers.add(
+                LokiDescriptors.LOKI_PATTERNS,
+                handler(call ->
+                        new LokiPatternQuery(call, new StoredPatternReader(store.rooms(call.project()))).answer()));
+        handlers.add(LokiDescriptors.LOKI_DETECTED_LABELS, handler(LokiLabelQueries::detectedLabels));
+        handlers.add(LokiDescriptors.LOKI_DETECTED_FIELDS, handler(call -> new LokiDetectedFields(call).names()));
+        handlers.add(LokiDescriptors.LOKI_FIELD_VALUES, handler(call -> new LokiDetectedFields(call).values()));
+        handlers.add(
+                LokiDescriptors.LOKI_BUILD_INFO, handler(call -> call.out().writeStringField("version", LOKI_VERSION)));
     }
 
-    private Map.Entry<CommandSpec, ExtensionHandler> handler(CommandSpec command, Route route) {
-        return Map.entry(command, request -> answer(request, route));
+    private ExtensionHandler handler(Route route) {
+        return request -> answer(request, route);
     }
 
     private ExtensionReply answer(ExtensionRequest request, Route route) throws IOException {

@@ -7,10 +7,8 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import java.util.List;
-import java.util.Map;
 
 /** Lists the records of one project, or of all that the caller may read. Thread-safe. */
 public final class LogRecordCommands {
@@ -20,9 +18,9 @@ public final class LogRecordCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                LogSearchDescriptors.LIST_RECORDS, this::list, LogSearchDescriptors.LIST_ALL_RECORDS, this::listAll);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogSearchDescriptors.LIST_RECORDS, this::list);
+        handlers.add(LogSearchDescriptors.LIST_ALL_RECORDS, this::listAll);
     }
 
     private ExtensionReply list(ExtensionRequest request) {

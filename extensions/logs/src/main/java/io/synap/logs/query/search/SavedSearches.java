@@ -19,12 +19,10 @@ import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /** Searches that a project keeps under a name. They are items of the metadata store. Thread-safe. */
@@ -67,14 +65,13 @@ public final class SavedSearches {
         this.searches = searches;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                LogSearchDescriptors.CREATE_SEARCH, this::create,
-                LogSearchDescriptors.LIST_SEARCHES, this::list,
-                LogSearchDescriptors.GET_SEARCH, request -> ExtensionReply.of(find(request)),
-                LogSearchDescriptors.UPDATE_SEARCH, this::update,
-                LogSearchDescriptors.DELETE_SEARCH, this::delete,
-                LogSearchDescriptors.RUN_SEARCH, this::run);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogSearchDescriptors.CREATE_SEARCH, this::create);
+        handlers.add(LogSearchDescriptors.LIST_SEARCHES, this::list);
+        handlers.add(LogSearchDescriptors.GET_SEARCH, request -> ExtensionReply.of(find(request)));
+        handlers.add(LogSearchDescriptors.UPDATE_SEARCH, this::update);
+        handlers.add(LogSearchDescriptors.DELETE_SEARCH, this::delete);
+        handlers.add(LogSearchDescriptors.RUN_SEARCH, this::run);
     }
 
     private ExtensionReply create(ExtensionRequest request) {

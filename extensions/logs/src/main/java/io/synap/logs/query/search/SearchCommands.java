@@ -20,9 +20,7 @@ import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.query.index.SearchCriteria;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import java.util.List;
-import java.util.Map;
 
 /** Searches the records of a project, and counts them by time and by value. Thread-safe. */
 public final class SearchCommands {
@@ -43,16 +41,11 @@ public final class SearchCommands {
         this.meaning = meaning;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                LogSearchDescriptors.SEARCH_COMMAND,
-                this::search,
-                LogSearchDescriptors.HISTOGRAM,
-                this::histogram,
-                LogSearchDescriptors.TOP_VALUES,
-                this::values,
-                LogSearchDescriptors.INDEX_STATUS,
-                this::status);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogSearchDescriptors.SEARCH_COMMAND, this::search);
+        handlers.add(LogSearchDescriptors.HISTOGRAM, this::histogram);
+        handlers.add(LogSearchDescriptors.TOP_VALUES, this::values);
+        handlers.add(LogSearchDescriptors.INDEX_STATUS, this::status);
     }
 
     private LogSearchQuery question(ExtensionRequest request) {

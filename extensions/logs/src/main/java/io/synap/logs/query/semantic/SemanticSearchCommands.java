@@ -7,9 +7,7 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.descriptor.PatternDescriptors;
-import io.synap.protocol.command.CommandSpec;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The semantic search command. Thread-safe. */
@@ -34,8 +32,8 @@ public final class SemanticSearchCommands {
         this.search = search;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(PatternDescriptors.FIND_PATTERNS, this::find);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(PatternDescriptors.FIND_PATTERNS, this::find);
     }
 
     private ExtensionReply find(ExtensionRequest request) {
