@@ -13,7 +13,7 @@ import io.synap.server.data.collection.ListDescriptors;
 import io.synap.server.data.collection.SetDescriptors;
 import io.synap.server.data.collection.bits.BitmapDescriptors;
 import io.synap.server.data.collection.json.CollectionDescriptors;
-import io.synap.server.data.collection.json.ScriptDescriptors;
+import io.synap.server.data.script.ScriptDescriptors;
 import io.synap.server.data.collection.json.TransactionDescriptors;
 import io.synap.server.data.collection.sorted.GeoDescriptors;
 import io.synap.server.data.collection.sorted.SortedSetDescriptors;

@@ -1,4 +1,4 @@
-package io.synap.server.data.collection.json;
+package io.synap.server.data.script;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
