@@ -15,19 +15,17 @@ import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.logs.LogAnalysis;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Alert rules on logs, requests and the server's metrics, and their notifications. Stateless. */
 public final class AlertingExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(AlertRuleDescriptors.ALL, NotificationDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(AlertRuleDescriptors.ALL, NotificationDescriptors.ALL);
     }
 
     @Override

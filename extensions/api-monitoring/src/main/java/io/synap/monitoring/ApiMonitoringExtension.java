@@ -14,23 +14,21 @@ import io.synap.monitoring.descriptor.TraceDescriptors;
 import io.synap.monitoring.replay.ReplayCounters;
 import io.synap.monitoring.request.RequestCounters;
 import io.synap.monitoring.window.RollupCounters;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** API monitoring: request records, their rollups, their replay, and traces. Stateless. */
 public final class ApiMonitoringExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(
-                        RequestRecordDescriptors.ALL,
-                        RequestMetricDescriptors.ALL,
-                        ReplayDescriptors.ALL,
-                        TraceDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(
+                RequestRecordDescriptors.ALL,
+                RequestMetricDescriptors.ALL,
+                ReplayDescriptors.ALL,
+                TraceDescriptors.ALL);
     }
 
     @Override

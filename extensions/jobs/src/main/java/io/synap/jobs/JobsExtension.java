@@ -17,20 +17,18 @@ import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.jobs.descriptor.JobScheduleDescriptors;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.LogAnalysis;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Jobs and their schedules. Stateless. */
 public final class JobsExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(JobTypeDescriptors.ALL, JobRunDescriptors.ALL, JobScheduleDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(JobTypeDescriptors.ALL, JobRunDescriptors.ALL, JobScheduleDescriptors.ALL);
     }
 
     @Override

@@ -32,38 +32,36 @@ import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.export.share.ShareLinkPages;
 import io.synap.logs.query.loki.LokiApi;
 import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Log analysis, and the projects in which the other extensions keep their data. Stateless. */
 public final class LogsExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(
-                        ProjectDescriptors.ALL,
-                        FileUploadDescriptors.ALL,
-                        LogIngestDescriptors.ALL,
-                        LogSourceDescriptors.ALL,
-                        PatternDescriptors.ALL,
-                        ClassificationDescriptors.ALL,
-                        KnowledgeDescriptors.ALL,
-                        LogSearchDescriptors.ALL,
-                        LokiDescriptors.ALL,
-                        FindingDescriptors.ALL,
-                        AnalysisDescriptors.ALL,
-                        TicketDescriptors.ALL,
-                        ExportDescriptors.ALL,
-                        ShareLinkDescriptors.ALL,
-                        AiProviderDescriptors.ALL,
-                        AssistantDescriptors.ALL,
-                        BenchmarkDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(
+                ProjectDescriptors.ALL,
+                FileUploadDescriptors.ALL,
+                LogIngestDescriptors.ALL,
+                LogSourceDescriptors.ALL,
+                PatternDescriptors.ALL,
+                ClassificationDescriptors.ALL,
+                KnowledgeDescriptors.ALL,
+                LogSearchDescriptors.ALL,
+                LokiDescriptors.ALL,
+                FindingDescriptors.ALL,
+                AnalysisDescriptors.ALL,
+                TicketDescriptors.ALL,
+                ExportDescriptors.ALL,
+                ShareLinkDescriptors.ALL,
+                AiProviderDescriptors.ALL,
+                AssistantDescriptors.ALL,
+                BenchmarkDescriptors.ALL);
     }
 
     @Override

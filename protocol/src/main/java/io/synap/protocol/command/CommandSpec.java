@@ -9,7 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The descriptor of a command, for every transport and for the OpenAPI document. Immutable.
+ * The descriptor of a command, for every transport and for the OpenAPI document. A {@link CommandGroup} creates it, and its
+ * declaration changes it in place. Immutable once it is frozen, as all commands of the catalogue are.
  *
  * <p>A command has a name of the form {@code family.verb}, by which the envelope, WebSockets and clients in the same process
  * call it, a name of the Redis protocol, or both.
@@ -30,7 +31,7 @@ public final class CommandSpec {
     private String redisName = "";
     private int arity;
     private KeySpec keys = KeySpec.NONE;
-    private Set<CommandFlag> flags;
+    private Set<CommandFlag> flags = EnumSet.noneOf(CommandFlag.class);
     private List<Name> names = List.of();
     private FieldSchema takes = FieldSchema.NONE;
     private FieldSchema answers = FieldSchema.NONE;
@@ -42,30 +43,37 @@ public final class CommandSpec {
     private List<Permission> needs;
     private PermissionDomain domain;
     private @Nullable RateLimitClass requestClass;
+    private boolean frozen;
 
-    private CommandSpec(
-            String name, CommandFamily family, Permission permission, String summary, Set<CommandFlag> flags) {
+    CommandSpec(String name, CommandFamily family, Permission permission, String summary) {
         this.name = name;
         this.family = family;
         this.permission = permission;
         this.summary = summary;
-        this.flags = flags;
         this.retry = permission == Permission.READ ? RetrySafety.FREELY : RetrySafety.NEVER;
         this.label = name.substring(name.indexOf('.') + 1);
         this.needs = List.of(permission);
         this.domain = family.domain();
     }
 
-    private CommandSpec copy(Consumer<CommandSpec> change) {
-        return copy(name, change);
+    private CommandSpec edit(Consumer<CommandSpec> change) {
+        if (frozen) {
+            throw new IllegalStateException("the descriptor is frozen: " + name);
+        }
+        change.accept(this);
+        return this;
     }
 
+    /** Ends its declaration. */
+    public CommandSpec freeze() {
+        frozen = true;
+        return this;
+    }
+
+    /** A copy that is in no group, and is not frozen. */
     public CommandSpec renamed(String otherName) {
-        return copy(otherName, _ -> {});
-    }
-
-    private CommandSpec copy(String ownName, Consumer<CommandSpec> change) {
-        CommandSpec copy = new CommandSpec(ownName, family, permission, summary, flags);
+        CommandSpec copy = new CommandSpec(otherName, family, permission, summary);
+        copy.flags = flags;
         copy.named = named;
         copy.redisName = redisName;
         copy.arity = arity;
@@ -81,35 +89,14 @@ public final class CommandSpec {
         copy.needs = needs;
         copy.domain = domain;
         copy.requestClass = requestClass;
-        change.accept(copy);
         return copy;
-    }
-
-    /** One that reads what is stored. */
-    public static CommandSpec read(CommandFamily family, String name, String summary) {
-        return new CommandSpec(name, family, Permission.READ, summary, EnumSet.of(CommandFlag.READONLY));
-    }
-
-    /** One that changes what is stored. */
-    public static CommandSpec write(CommandFamily family, String name, String summary) {
-        return new CommandSpec(name, family, Permission.WRITE, summary, EnumSet.of(CommandFlag.WRITE));
-    }
-
-    /** One that creates, changes or removes what holds messages or events. */
-    public static CommandSpec configure(CommandFamily family, String name, String summary) {
-        return new CommandSpec(name, family, Permission.CONFIGURE, summary, EnumSet.of(CommandFlag.WRITE));
-    }
-
-    /** One that is about nothing stored. */
-    public static CommandSpec other(CommandFamily family, Permission permission, String name, String summary) {
-        return new CommandSpec(name, family, permission, summary, EnumSet.noneOf(CommandFlag.class));
     }
 
     /** @param count arguments with the name; negative for at least that many */
     public CommandSpec redis(String upperName, int count, KeySpec keySpec, CommandFlag... more) {
         Set<CommandFlag> all = EnumSet.copyOf(flags);
         Collections.addAll(all, more);
-        return copy(spec -> {
+        return edit(spec -> {
             spec.redisName = upperName;
             spec.arity = count;
             spec.keys = keySpec;
@@ -117,55 +104,74 @@ public final class CommandSpec {
         });
     }
 
+    /** As {@link #redis}, for a command that clients cannot call by name. */
+    public CommandSpec redisOnly(String upperName, int count, KeySpec keySpec, CommandFlag... more) {
+        return redis(upperName, count, keySpec, more).unnamed();
+    }
+
+    /** It has the arguments and the result of another command, and is counted with it. */
+    public CommandSpec variantOf(CommandSpec other) {
+        return takes(other.takes).answers(other.answers).countedAs(other.label);
+    }
+
     /** Adds flags to a command that the Redis protocol does not have. */
     public CommandSpec flagged(CommandFlag first, CommandFlag... more) {
         Set<CommandFlag> all = EnumSet.of(first, more);
         all.addAll(flags);
-        return copy(spec -> spec.flags = all);
+        return edit(spec -> spec.flags = all);
     }
 
     /** No client can call it by name: it belongs to the Redis protocol or to a route. */
     public CommandSpec unnamed() {
-        return copy(spec -> spec.named = false);
+        return edit(spec -> spec.named = false);
     }
 
     /** Clients can call it by name too. */
     public CommandSpec named() {
-        return copy(spec -> spec.named = true);
+        return edit(spec -> spec.named = true);
     }
 
     public CommandSpec with(CommandTrait first, CommandTrait... more) {
         Set<CommandTrait> all = EnumSet.of(first, more);
         all.addAll(traits);
-        return copy(spec -> spec.traits = all);
+        return edit(spec -> spec.traits = all);
     }
 
     public CommandSpec without(CommandTrait trait) {
         Set<CommandTrait> others = EnumSet.copyOf(traits);
         others.remove(trait);
-        return copy(spec -> spec.traits = others);
+        return edit(spec -> spec.traits = others);
     }
 
-    /** Its arguments beside the names. */
+    /** Adds arguments, beside the names. */
     public CommandSpec takes(FieldSource... fields) {
-        return copy(spec -> spec.takes = FieldSchema.of(fields));
+        return edit(spec -> spec.takes = takes.equals(FieldSchema.NONE) ? FieldSchema.of(fields) : takes.and(fields));
     }
 
     /** The members of its result. */
     public CommandSpec answers(FieldSource... fields) {
-        return copy(spec -> spec.answers = FieldSchema.of(fields));
+        return edit(spec -> spec.answers = FieldSchema.of(fields));
     }
 
     /** Adds an HTTP route. */
     public CommandSpec at(Route route) {
         List<Route> all = new ArrayList<>(routes);
         all.add(route);
-        return copy(spec -> spec.routes = List.copyOf(all));
+        return edit(spec -> spec.routes = List.copyOf(all));
+    }
+
+    /** Adds an HTTP route, and the same at further paths. */
+    public CommandSpec at(Route route, String... furtherPaths) {
+        at(route);
+        for (String path : furtherPaths) {
+            at(route.at(path));
+        }
+        return this;
     }
 
     /** The variables of its paths that are none of its arguments. */
     public CommandSpec pathVariables(Field... variables) {
-        return copy(spec -> spec.pathVariables = FieldSchema.of(variables));
+        return edit(spec -> spec.pathVariables = FieldSchema.of(variables));
     }
 
     /** These arguments hold names, on which the client needs the permissions. */
@@ -174,16 +180,16 @@ public final class CommandSpec {
         for (Field argument : arguments) {
             all.add(new Name(resource, argument));
         }
-        return copy(spec -> spec.names = List.copyOf(all));
+        return edit(spec -> spec.names = List.copyOf(all));
     }
 
     public CommandSpec retried(RetrySafety when) {
-        return copy(spec -> spec.retry = when);
+        return edit(spec -> spec.retry = when);
     }
 
     /** It needs these permissions instead of {@link #permission}, such as both to read and to write. */
     public CommandSpec needs(Permission first, Permission... more) {
-        return copy(spec -> spec.needs = List.copyOf(EnumSet.of(first, more)));
+        return edit(spec -> spec.needs = List.copyOf(EnumSet.of(first, more)));
     }
 
     /** A client can execute it before it is authenticated. */
@@ -193,17 +199,17 @@ public final class CommandSpec {
 
     /** How it counts in the client's quota, if that does not follow from the rest. */
     public CommandSpec counts(RateLimitClass as) {
-        return copy(spec -> spec.requestClass = as);
+        return edit(spec -> spec.requestClass = as);
     }
 
     /** It is about resources of another domain than its family. */
     public CommandSpec on(PermissionDomain other) {
-        return copy(spec -> spec.domain = other);
+        return edit(spec -> spec.domain = other);
     }
 
     /** Counted with another command, so that the label of its metrics has few values. */
     public CommandSpec countedAs(String operation) {
-        return copy(spec -> spec.label = operation);
+        return edit(spec -> spec.label = operation);
     }
 
     /** Stable, of the form {@code family.verb}. */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The fields of a JSON object or a query string, for validation and documentation. Immutable. */
@@ -59,10 +60,7 @@ public final class FieldSchema implements FieldSource, JsonType {
 
     /** The fields of all parts, none of them required. */
     public static FieldSchema optional(FieldSource... parts) {
-        FieldSchema all = of(parts);
-        List<Field> fields = new ArrayList<>(all.fields);
-        fields.replaceAll(Field::optional);
-        return new FieldSchema(fields, all.undeclared, "", null);
+        return of(parts).map(Field::optional);
     }
 
     /** A body that is one value, without declared fields. */
@@ -72,6 +70,13 @@ public final class FieldSchema implements FieldSource, JsonType {
 
     public FieldSchema and(FieldSource... more) {
         return of(this, of(more));
+    }
+
+    /** The same with each field replaced. */
+    public FieldSchema map(UnaryOperator<Field> change) {
+        List<Field> changed = new ArrayList<>(fields);
+        changed.replaceAll(change);
+        return new FieldSchema(changed, undeclared, "", null);
     }
 
     public FieldSchema without(Predicate<Field> removed) {

@@ -20,7 +20,7 @@ import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.ScriptLimits;
 import io.synap.server.data.script.SharedScriptState;
 import io.synap.server.data.stream.StreamLimits;
-import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.lifecycle.family.RespCommandServices;
 import io.synap.server.transport.resp.command.RespAdminOperations;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
@@ -83,11 +83,11 @@ final class RespWiring implements RespAdminOperations {
     }
 
     /** The command families, whose administrative commands use this object. */
-    RespCommandFamilies families(SynapConfig config, DataNode node, PubSubService pubSub) {
+    RespCommandServices families(SynapConfig config, DataNode node, PubSubService pubSub) {
         ScriptsConfig limits = config.scripts();
         SharedScriptState scripts = new SharedScriptState(node);
         scripts.limit(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
-        return new RespCommandFamilies(streams(config), queues(config), pubSub, scripts, this);
+        return new RespCommandServices(streams(config), queues(config), pubSub, scripts, this);
     }
 
     /** The limits of rooms, on every transport. */

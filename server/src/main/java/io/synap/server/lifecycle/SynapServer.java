@@ -34,7 +34,7 @@ import io.synap.server.data.kv.KeyspaceMetrics;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.queue.QueueMetrics;
 import io.synap.server.lifecycle.family.CommandServices;
-import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.lifecycle.family.RespCommandServices;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.resp.RespServer;
@@ -245,7 +245,7 @@ public final class SynapServer {
                 ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
         replication = copies;
         telemetry.add(new ReplicationMetrics(copies));
-        RespCommandFamilies families = new RespWiring(live, operations, commandMetrics, opened, copies)
+        RespCommandServices families = new RespWiring(live, operations, commandMetrics, opened, copies)
                 .families(config, storage.node(), pubSub);
         // Other transports use its handlers, also if its port is off.
         RespServer edge = new RespServer(

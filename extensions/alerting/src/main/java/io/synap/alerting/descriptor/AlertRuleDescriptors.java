@@ -1,15 +1,11 @@
 package io.synap.alerting.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
 import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
@@ -25,17 +21,17 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.logs.descriptor.LogFields;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of alert rules. Immutable. */
 public final class AlertRuleDescriptors {
@@ -157,38 +153,36 @@ public final class AlertRuleDescriptors {
             string("timestamp", "The time of the evaluation, in ISO 8601."),
             field("data", NOTIFICATION_DATA_TYPE, "The rule and its alerts."));
 
-    public static final CommandSpec CREATE_ALERT_RULE = onProject(
-                    CONFIGURE, "logs.create_alert_rule", "Creates an alert rule.")
-            .takes(PROJECT, ID, TYPE, RULE_SETTINGS)
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec CREATE_ALERT_RULE = ALL.configure(
+                    "logs.create_alert_rule", "Creates an alert rule.")
+            .takes(ID, TYPE, RULE_SETTINGS)
             .answers(ALERT_RULE_TYPE)
             .at(post(PROJECT_PATH + "/alerts/rules").status(201));
-    public static final CommandSpec LIST_ALERT_RULES = onProject(
-                    READ, "logs.list_alert_rules", "Lists the alert rules of a project.")
-            .takes(
-                    PROJECT,
-                    filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, CREATED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", ALERT_RULE_TYPE, "The rules."), ERROR, METADATA)
+    public static final CommandSpec LIST_ALERT_RULES = ALL.read(
+                    "logs.list_alert_rules", "Lists the alert rules of a project.")
+            .takes(filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, CREATED_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(ALERT_RULE_TYPE, "The rules."))
             .at(get(PROJECT_PATH + "/alerts/rules"));
-    public static final CommandSpec GET_ALERT_RULE = onProject(
-                    READ, "logs.get_alert_rule", "Shows an alert rule with its state.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec GET_ALERT_RULE = ALL.read(
+                    "logs.get_alert_rule", "Shows an alert rule with its state.")
+            .takes(ID)
             .answers(ALERT_RULE_TYPE)
             .at(get(PROJECT_PATH + "/alerts/rules/{id}"));
-    public static final CommandSpec UPDATE_ALERT_RULE = onProject(
-                    CONFIGURE, "logs.update_alert_rule", "Changes those settings of an alert rule that are given.")
-            .takes(PROJECT, ID, optional(TYPE), RULE_SETTINGS)
+    public static final CommandSpec UPDATE_ALERT_RULE = ALL.configure(
+                    "logs.update_alert_rule", "Changes those settings of an alert rule that are given.")
+            .takes(ID, optional(TYPE), RULE_SETTINGS)
             .answers(ALERT_RULE_TYPE)
             .at(put(PROJECT_PATH + "/alerts/rules/{id}"));
-    public static final CommandSpec DELETE_ALERT_RULE = onProject(
-                    CONFIGURE, "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec DELETE_ALERT_RULE = ALL.configure(
+                    "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
+            .takes(ID)
             .answers(ID, WAS_DELETED)
             .at(delete(PROJECT_PATH + "/alerts/rules/{id}"));
-    public static final CommandSpec TRY_ALERT_RULE = onProject(
-                    READ, "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
-            .takes(PROJECT, optional(ID, TYPE), RULE_SETTINGS)
+    public static final CommandSpec TRY_ALERT_RULE = ALL.read(
+                    "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
+            .takes(optional(ID, TYPE), RULE_SETTINGS)
             .answers(
                     ALERTS,
                     GROUPS_OMITTED,
@@ -198,24 +192,11 @@ public final class AlertRuleDescriptors {
                             "partial",
                             "Whether records were left out, because the time was up or they are not processed yet."))
             .at(post(PROJECT_PATH + "/alerts/dry-run"));
-    public static final CommandSpec LIST_ALERTS = onProject(
-                    READ, "logs.list_alerts", "Lists the alerts that are pending or firing.")
-            .takes(
-                    PROJECT,
-                    filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", ACTIVE_ALERT_TYPE, "The alerts."), ERROR, METADATA)
+    public static final CommandSpec LIST_ALERTS = ALL.read(
+                    "logs.list_alerts", "Lists the alerts that are pending or firing.")
+            .takes(filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(ACTIVE_ALERT_TYPE, "The alerts."))
             .at(get(PROJECT_PATH + "/alerts"));
-
-    public static final List<CommandSpec> ALL = List.of(
-            CREATE_ALERT_RULE,
-            LIST_ALERT_RULES,
-            GET_ALERT_RULE,
-            UPDATE_ALERT_RULE,
-            DELETE_ALERT_RULE,
-            TRY_ALERT_RULE,
-            LIST_ALERTS);
 
     private AlertRuleDescriptors() {}
 }

@@ -1,17 +1,13 @@
 package io.synap.alerting.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.CREATED_MS;
 import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.ERROR_TEXT;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -21,18 +17,18 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.logs.descriptor.LogFields;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import java.net.URL;
-import java.util.List;
 
 /** The commands and fields of notification channels, silences and the alert history. Immutable. */
 public final class NotificationDescriptors {
@@ -95,73 +91,72 @@ public final class NotificationDescriptors {
             optional(field("notification", AlertRuleDescriptors.NOTIFICATION_TYPE, "What was to be sent.")));
     private static final FieldSchema CHANNEL_SETTINGS = optional(ROOM, URL, SECRET, TO, ATTEMPTS_MAX, BACKOFF_MS);
 
-    public static final CommandSpec CREATE_CHANNEL = onProject(
-                    CONFIGURE, "logs.create_channel", "Creates a channel for the notifications of alerts.")
-            .takes(PROJECT, ID, TYPE, CHANNEL_SETTINGS)
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec CREATE_CHANNEL = ALL.configure(
+                    "logs.create_channel", "Creates a channel for the notifications of alerts.")
+            .takes(ID, TYPE, CHANNEL_SETTINGS)
             .answers(ALERT_CHANNEL_TYPE, optional(SECRET))
             .at(post(PROJECT_PATH + "/alerts/channels").status(201));
-    public static final CommandSpec LIST_CHANNELS = onProject(
-                    READ, "logs.list_channels", "Lists the channels of a project.")
-            .takes(PROJECT, filters(ID, TYPE, CREATED_MS), LIST_OPTIONS, FILTER_OPERATORS)
-            .answers(array("data", ALERT_CHANNEL_TYPE, "The channels."), ERROR, METADATA)
+    public static final CommandSpec LIST_CHANNELS = ALL.read("logs.list_channels", "Lists the channels of a project.")
+            .takes(filters(ID, TYPE, CREATED_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(ALERT_CHANNEL_TYPE, "The channels."))
             .at(get(PROJECT_PATH + "/alerts/channels"));
-    public static final CommandSpec GET_CHANNEL = onProject(
-                    READ, "logs.get_channel", "Shows a channel with the state of its queue.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec GET_CHANNEL = ALL.read(
+                    "logs.get_channel", "Shows a channel with the state of its queue.")
+            .takes(ID)
             .answers(ALERT_CHANNEL_TYPE)
             .at(get(PROJECT_PATH + "/alerts/channels/{id}"));
-    public static final CommandSpec UPDATE_CHANNEL = onProject(
-                    CONFIGURE, "logs.update_channel", "Changes those settings of a channel that are given.")
-            .takes(PROJECT, ID, CHANNEL_SETTINGS)
+    public static final CommandSpec UPDATE_CHANNEL = ALL.configure(
+                    "logs.update_channel", "Changes those settings of a channel that are given.")
+            .takes(ID, CHANNEL_SETTINGS)
             .answers(ALERT_CHANNEL_TYPE)
             .at(put(PROJECT_PATH + "/alerts/channels/{id}"));
-    public static final CommandSpec DELETE_CHANNEL = onProject(
-                    CONFIGURE, "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec DELETE_CHANNEL = ALL.configure(
+                    "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
+            .takes(ID)
             .answers(ID, WAS_DELETED)
             .at(delete(PROJECT_PATH + "/alerts/channels/{id}"));
-    public static final CommandSpec TEST_CHANNEL = onProject(
-                    CONFIGURE, "logs.test_channel", "Sends a notification to a channel, with one attempt.")
-            .takes(PROJECT, NOTIFICATION_ID)
+    public static final CommandSpec TEST_CHANNEL = ALL.configure(
+                    "logs.test_channel", "Sends a notification to a channel, with one attempt.")
+            .takes(NOTIFICATION_ID)
             .answers(
                     NOTIFICATION_ID,
                     string("status", "How the attempt has ended within 2 seconds.")
                             .oneOf("delivered", "failed", "waiting"),
                     optional(string("error", "Why it has failed.")))
             .at(post(PROJECT_PATH + "/alerts/channels/{id}/test"));
-    public static final CommandSpec LIST_DEAD_NOTIFICATIONS = onProject(
-                    READ, "logs.list_dead_notifications", "Lists what a channel has not delivered.")
-            .takes(PROJECT, ID, filters(MESSAGE_ID, REASON, ERROR_TEXT, DIED_MS), LIST_OPTIONS, FILTER_OPERATORS)
-            .answers(array("data", DEAD_NOTIFICATION_TYPE, "The dead letters."), ERROR, METADATA)
+    public static final CommandSpec LIST_DEAD_NOTIFICATIONS = ALL.read(
+                    "logs.list_dead_notifications", "Lists what a channel has not delivered.")
+            .takes(ID, filters(MESSAGE_ID, REASON, ERROR_TEXT, DIED_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(DEAD_NOTIFICATION_TYPE, "The dead letters."))
             .at(get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
-    public static final CommandSpec REDRIVE_NOTIFICATIONS = onProject(
-                    CONFIGURE, "logs.redrive_notifications", "Sends the dead letters of a channel again.")
-            .takes(PROJECT, ID, optional(MESSAGE_IDS))
+    public static final CommandSpec REDRIVE_NOTIFICATIONS = ALL.configure(
+                    "logs.redrive_notifications", "Sends the dead letters of a channel again.")
+            .takes(ID, optional(MESSAGE_IDS))
             .answers(ENTRY_COUNT)
             .at(post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
-    public static final CommandSpec PURGE_DEAD_NOTIFICATIONS = onProject(
-                    CONFIGURE, "logs.purge_dead_notifications", "Deletes the dead letters of a channel.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec PURGE_DEAD_NOTIFICATIONS = ALL.configure(
+                    "logs.purge_dead_notifications", "Deletes the dead letters of a channel.")
+            .takes(ID)
             .answers(ENTRY_COUNT)
             .at(delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
-    public static final CommandSpec CREATE_SILENCE = onProject(
-                    CONFIGURE, "logs.create_silence", "Holds back the notifications of some alerts for a time.")
-            .takes(PROJECT, optional(ID, MATCHERS, STARTS_MS, ENDS_MS, DURATION_MS, COMMENT))
+    public static final CommandSpec CREATE_SILENCE = ALL.configure(
+                    "logs.create_silence", "Holds back the notifications of some alerts for a time.")
+            .takes(optional(ID, MATCHERS, STARTS_MS, ENDS_MS, DURATION_MS, COMMENT))
             .answers(ALERT_SILENCE_TYPE)
             .at(post(PROJECT_PATH + "/alerts/silences").status(201));
-    public static final CommandSpec LIST_SILENCES = onProject(
-                    READ, "logs.list_silences", "Lists the silences of a project.")
-            .takes(PROJECT, filters(ID, STATE, COMMENT, STARTS_MS, ENDS_MS), LIST_OPTIONS, FILTER_OPERATORS)
-            .answers(array("data", ALERT_SILENCE_TYPE, "The silences."), ERROR, METADATA)
+    public static final CommandSpec LIST_SILENCES = ALL.read("logs.list_silences", "Lists the silences of a project.")
+            .takes(filters(ID, STATE, COMMENT, STARTS_MS, ENDS_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(ALERT_SILENCE_TYPE, "The silences."))
             .at(get(PROJECT_PATH + "/alerts/silences"));
-    public static final CommandSpec DELETE_SILENCE = onProject(CONFIGURE, "logs.delete_silence", "Deletes a silence.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec DELETE_SILENCE = ALL.configure("logs.delete_silence", "Deletes a silence.")
+            .takes(ID)
             .answers(ID, WAS_DELETED)
             .at(delete(PROJECT_PATH + "/alerts/silences/{id}"));
-    public static final CommandSpec ALERT_HISTORY = onProject(
-                    READ, "logs.alert_history", "Lists when alerts have fired and were resolved.")
+    public static final CommandSpec ALERT_HISTORY = ALL.read(
+                    "logs.alert_history", "Lists when alerts have fired and were resolved.")
             .takes(
-                    PROJECT,
                     filters(
                             ID,
                             TIME_MS,
@@ -172,25 +167,9 @@ public final class NotificationDescriptors {
                             AlertRuleDescriptors.EXAMPLE,
                             AlertRuleDescriptors.SUPPRESSED,
                             NOTIFICATION),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", ALERT_EVENT_TYPE, "The changes, the latest first."), ERROR, METADATA)
+                    LIST_OPTIONS)
+            .answers(LogFields.pageOf(ALERT_EVENT_TYPE, "The changes, the latest first."))
             .at(get(PROJECT_PATH + "/alerts/history"));
-
-    public static final List<CommandSpec> ALL = List.of(
-            CREATE_CHANNEL,
-            LIST_CHANNELS,
-            GET_CHANNEL,
-            UPDATE_CHANNEL,
-            DELETE_CHANNEL,
-            TEST_CHANNEL,
-            LIST_DEAD_NOTIFICATIONS,
-            REDRIVE_NOTIFICATIONS,
-            PURGE_DEAD_NOTIFICATIONS,
-            CREATE_SILENCE,
-            LIST_SILENCES,
-            DELETE_SILENCE,
-            ALERT_HISTORY);
 
     private NotificationDescriptors() {}
 }

@@ -2,13 +2,9 @@ package io.synap.monitoring.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.CURSOR;
 import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.ERROR;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.CommandTrait.SLOW;
 import static io.synap.protocol.command.CommandTrait.WAITS;
@@ -26,19 +22,18 @@ import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.logs.descriptor.LogFields;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.PermissionDomain;
-import java.util.List;
 
 /** The commands and fields of request snapshots and their replay. Immutable. */
 public final class ReplayDescriptors {
@@ -174,8 +169,10 @@ public final class ReplayDescriptors {
             SNAPSHOT_STATISTICS_TYPE,
             "What the project keeps, and what has become of its captures since the start of the server.");
 
-    public static final CommandSpec LIST = command(
-                    READ, "replay.list", "Lists the snapshots of requests, the newest first.")
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+
+    public static final CommandSpec LIST = ALL.read("replay.list", "Lists the snapshots of requests, the newest first.")
             .takes(
                     optional(
                             PROJECT,
@@ -215,10 +212,9 @@ public final class ReplayDescriptors {
                                     .range(0, 10_000),
                             CURSOR),
                     FILTER_OPERATORS)
-            .answers(
-                    array("data", REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."), ERROR, METADATA)
+            .answers(LogFields.pageOf(REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."))
             .at(get("/api/v1/replay"));
-    public static final CommandSpec GET = command(READ, "replay.get", "Shows a snapshot with its headers and bodies.")
+    public static final CommandSpec GET = ALL.read("replay.get", "Shows a snapshot with its headers and bodies.")
             .takes(ID)
             .answers(
                     SNAPSHOT_HEADER,
@@ -243,12 +239,12 @@ public final class ReplayDescriptors {
                     flag("body_binary", "Whether the body is left out, because it is no text."),
                     RESPONSE)
             .at(get("/api/v1/replay/{id}"));
-    public static final CommandSpec DELETE = command(CONFIGURE, "replay.delete", "Removes a snapshot.")
+    public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
             .takes(ID, optional(flag("hard", "Has no effect: a snapshot is always removed.")))
             .answers(ID, WAS_DELETED)
             .at(delete("/api/v1/replay/{id}"));
-    public static final CommandSpec SEND = command(
-                    WRITE, "replay.send", "Sends a snapshot to a target, and compares the responses.")
+    public static final CommandSpec SEND = ALL.write(
+                    "replay.send", "Sends a snapshot to a target, and compares the responses.")
             .on(PermissionDomain.REPLAY)
             .with(SLOW, WAITS)
             .takes(
@@ -278,18 +274,15 @@ public final class ReplayDescriptors {
                             "The headers and parameters that were left out because of their placeholders."),
                     field("comparison", RESPONSE_COMPARISON_TYPE, "How the response differs from the recorded one."))
             .at(post("/api/v1/replay/{id}/replay"));
-    public static final CommandSpec GET_SETTINGS = onProject(
-                    READ, "replay.get_settings", "Shows which snapshots a project keeps, and their counts.")
-            .takes(PROJECT)
+    public static final CommandSpec GET_SETTINGS = SCOPED.read(
+                    "replay.get_settings", "Shows which snapshots a project keeps, and their counts.")
             .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
             .at(get(PROJECT_PATH + "/replay"));
-    public static final CommandSpec CONFIGURE_COMMAND = onProject(
-                    CONFIGURE, "replay.configure", "Changes those settings of a project's snapshots that are given.")
-            .takes(PROJECT, optional(RULES, TARGET, IGNORE))
+    public static final CommandSpec CONFIGURE_COMMAND = SCOPED.configure(
+                    "replay.configure", "Changes those settings of a project's snapshots that are given.")
+            .takes(optional(RULES, TARGET, IGNORE))
             .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
             .at(put(PROJECT_PATH + "/replay"));
-
-    public static final List<CommandSpec> ALL = List.of(LIST, GET, DELETE, SEND, GET_SETTINGS, CONFIGURE_COMMAND);
 
     private ReplayDescriptors() {}
 }

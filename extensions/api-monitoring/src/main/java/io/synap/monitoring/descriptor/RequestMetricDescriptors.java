@@ -1,7 +1,6 @@
 package io.synap.monitoring.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.CURSOR;
 import static io.synap.extension.command.ExtensionFields.OFFSET;
@@ -9,7 +8,6 @@ import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.ORDER_BY;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.ERROR;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.PAGE_POSITION;
 import static io.synap.logs.descriptor.LogFields.SEARCH;
 import static io.synap.protocol.command.Field.any;
@@ -21,13 +19,15 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.get;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
+import io.synap.logs.descriptor.LogFields;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of request metrics. Immutable. */
 public final class RequestMetricDescriptors {
@@ -142,27 +142,29 @@ public final class RequestMetricDescriptors {
             SEARCH,
             ORDER_BY,
             ORDER,
-            integer("limit", "The most items of a page.").range(1, 1000),
+            ExtensionFields.LIMIT.about("The most items of a page."),
             OFFSET,
-            CURSOR);
+            CURSOR,
+            FILTER_OPERATORS);
     private static final Field DATA = array("data", METRIC_WINDOW_TYPE, "The figures of each endpoint.");
     private static final Field METRIC_METADATA = field("metadata", METRIC_PAGE_TYPE, "The position of this page.");
     public static final FieldSchema WINDOW_QUERY = FieldSchema.of(
                     optional(METRIC_PROJECT), ENDPOINT_FILTERS, optional(SEARCH))
             .withFilters();
 
-    public static final CommandSpec LIST_METRICS = command(
-                    READ, "monitor.list_metrics", "Lists the windows of each endpoint, the newest first.")
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+
+    public static final CommandSpec LIST_METRICS = ALL.read(
+                    "monitor.list_metrics", "Lists the windows of each endpoint, the newest first.")
             .takes(
                     optional(METRIC_PROJECT, START_DATE, END_DATE, WINDOW_SIZE),
                     METRIC_FILTERS,
                     filters(WINDOW_START, WINDOW_END),
-                    METRIC_LIST_OPTIONS,
-                    FILTER_OPERATORS)
+                    METRIC_LIST_OPTIONS)
             .answers(DATA, ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/metrics"));
-    public static final CommandSpec GET_AGGREGATE = command(
-                    READ, "monitor.get_aggregate", "Adds up the requests of a range, as a series and in total.")
+    public static final CommandSpec GET_AGGREGATE = ALL.read(
+                    "monitor.get_aggregate", "Adds up the requests of a range, as a series and in total.")
             .takes(
                     optional(METRIC_PROJECT, START_DATE, END_DATE, WINDOW_SIZE),
                     ENDPOINT_FILTERS,
@@ -174,39 +176,26 @@ public final class RequestMetricDescriptors {
                     ERROR,
                     field("metadata", METRIC_RANGE_TYPE, "What was read."))
             .at(get("/api/v1/monitor/metrics/aggregate"));
-    public static final CommandSpec LIST_ENDPOINTS = command(
-                    READ, "monitor.list_endpoints", "Lists the endpoints of a range, the busiest first.")
-            .takes(
-                    optional(METRIC_PROJECT, START_DATE, END_DATE),
-                    METRIC_FILTERS,
-                    METRIC_LIST_OPTIONS,
-                    FILTER_OPERATORS)
+    public static final CommandSpec LIST_ENDPOINTS = ALL.read(
+                    "monitor.list_endpoints", "Lists the endpoints of a range, the busiest first.")
+            .takes(optional(METRIC_PROJECT, START_DATE, END_DATE), METRIC_FILTERS, METRIC_LIST_OPTIONS)
             .answers(DATA, ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/endpoints"));
-    public static final CommandSpec LIST_COUNTRIES = command(
-                    READ, "monitor.list_countries", "Lists the countries of a range, the busiest first.")
+    public static final CommandSpec LIST_COUNTRIES = ALL.read(
+                    "monitor.list_countries", "Lists the countries of a range, the busiest first.")
             .takes(
                     optional(METRIC_PROJECT, START_DATE, END_DATE),
                     ENDPOINT_FILTERS,
                     filters(COUNTRY, TRAFFIC_COUNT),
-                    METRIC_LIST_OPTIONS,
-                    FILTER_OPERATORS)
+                    METRIC_LIST_OPTIONS)
             .answers(array("data", COUNTRY_TRAFFIC_TYPE, "The countries."), ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/countries"));
-    public static final CommandSpec LIST_STATUS = command(
-                    READ, "monitor.list_status", "Lists how many records of each project are in its windows.")
-            .takes(
-                    optional(METRIC_PROJECT),
-                    filters(FOLDED, LATE, FUTURE, LOST_BATCHES, LAG_MS),
-                    METRIC_LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", WINDOW_STATUS_TYPE, "The projects."), ERROR, METADATA)
+    public static final CommandSpec LIST_STATUS = ALL.read(
+                    "monitor.list_status", "Lists how many records of each project are in its windows.")
+            .takes(optional(METRIC_PROJECT), filters(FOLDED, LATE, FUTURE, LOST_BATCHES, LAG_MS), METRIC_LIST_OPTIONS)
+            .answers(LogFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
             .at(get("/api/v1/monitor/metrics/status"));
-    public static final CommandSpec SUBSCRIBE =
-            command(READ, "monitor.subscribe", "Subscribes to the windows of requests.");
-
-    public static final List<CommandSpec> ALL =
-            List.of(LIST_METRICS, GET_AGGREGATE, LIST_ENDPOINTS, LIST_COUNTRIES, LIST_STATUS, SUBSCRIBE);
+    public static final CommandSpec SUBSCRIBE = ALL.read("monitor.subscribe", "Subscribes to the windows of requests.");
 
     private RequestMetricDescriptors() {}
 }

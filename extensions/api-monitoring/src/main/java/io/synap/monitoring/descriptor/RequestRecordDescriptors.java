@@ -2,35 +2,30 @@ package io.synap.monitoring.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionCommands.inBothScopes;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.CURSOR;
 import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.COUNT;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.ERRORS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.protocol.command.Field.any;
-import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.logs.descriptor.LogFields;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
 /** The commands and fields of request records. Immutable. */
 public final class RequestRecordDescriptors {
@@ -81,25 +76,26 @@ public final class RequestRecordDescriptors {
             string("ip", "The address of the client.").orNull(),
             GEO);
 
-    public static final CommandSpec PUSH = onProject(
-                    WRITE, "monitor.push", "Adds records of HTTP requests to a project.")
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+
+    public static final CommandSpec PUSH = SCOPED.write("monitor.push", "Adds records of HTTP requests to a project.")
             .unnamed()
-            .takes(PROJECT)
             .answers(
                     integer("accepted", "The number of records that are stored."),
                     integer("rejected", "The number of records that are invalid."),
                     ERRORS)
             .at(post(PROJECT_PATH + "/requests").body(Route.Body.BYTES));
     public static final CommandSpec OTLP = inBothScopes(
-            command(WRITE, "monitor.otlp", "Adds the spans of HTTP servers to a project, with OTLP/HTTP.")
+            ALL.write("monitor.otlp", "Adds the spans of HTTP servers to a project, with OTLP/HTTP.")
                     .unnamed()
                     .takes(optional(PROJECT)),
             post("/v1/traces")
                     .body(Route.Body.BYTES)
                     .answersAs("application/json", "application/x-protobuf", "text/plain"),
             "/otlp/v1/traces");
-    public static final CommandSpec LIST_REQUESTS = command(
-                    READ, "monitor.list_requests", "Lists the records of requests, the newest first.")
+    public static final CommandSpec LIST_REQUESTS = ALL.read(
+                    "monitor.list_requests", "Lists the records of requests, the newest first.")
             .takes(
                     optional(PROJECT),
                     filters(FROM, TO),
@@ -134,10 +130,8 @@ public final class RequestRecordDescriptors {
                             integer("offset", "The number of records to skip.").range(0, 10_000),
                             CURSOR),
                     FILTER_OPERATORS)
-            .answers(array("data", REQUEST_RECORD_TYPE, "The records."), ERROR, METADATA)
+            .answers(LogFields.pageOf(REQUEST_RECORD_TYPE, "The records."))
             .at(get("/api/v1/monitor/requests"));
-
-    public static final List<CommandSpec> ALL = List.of(PUSH, OTLP, LIST_REQUESTS);
 
     private RequestRecordDescriptors() {}
 }

@@ -1,6 +1,5 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.protocol.command.CommandTrait.SLOW;
 import static io.synap.protocol.command.CommandTrait.WAITS;
@@ -12,13 +11,13 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.get;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of traces. Immutable. */
 public final class TraceDescriptors {
@@ -74,8 +73,10 @@ public final class TraceDescriptors {
                     string("type", "Of a job."),
                     string("source", "Of a log record.")));
 
-    public static final CommandSpec GET = command(
-                    READ, "trace.get", "Shows the events, messages, jobs, requests and logs of a chain as a tree.")
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+
+    public static final CommandSpec GET = ALL.read(
+                    "trace.get", "Shows the events, messages, jobs, requests and logs of a chain as a tree.")
             .with(SLOW, WAITS)
             .takes(CORRELATION_ID, optional(PROJECT), filters(FROM, TO), optional(LIMIT, TIMEOUT_MS))
             .answers(
@@ -85,8 +86,6 @@ public final class TraceDescriptors {
                     array("nodes", TRACE_NODE_TYPE, "The nodes without a parent, in order of time."),
                     array("incomplete", TRACE_GAP_TYPE, "What was cut short."))
             .at(get("/api/v1/trace/{correlation_id}"));
-
-    public static final List<CommandSpec> ALL = List.of(GET);
 
     private TraceDescriptors() {}
 }

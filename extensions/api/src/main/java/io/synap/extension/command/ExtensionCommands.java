@@ -2,16 +2,15 @@ package io.synap.extension.command;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.FieldSource;
 import io.synap.protocol.command.JsonType;
-import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.Route;
-import java.util.Arrays;
 
 /** Builds the descriptors of the commands of extensions. Stateless. */
 public final class ExtensionCommands {
@@ -27,28 +26,29 @@ public final class ExtensionCommands {
     private ExtensionCommands() {}
 
     /** The server checks the permission on the argument {@code project} if it is given. The handler checks all other projects. */
-    public static CommandSpec command(Permission permission, String name, String summary) {
-        return CommandSpec.other(CommandFamily.LOGS, permission, name, summary)
-                .flagged(permission == Permission.READ ? CommandFlag.READONLY : CommandFlag.WRITE)
-                .counts(RateLimitClass.GENERAL);
+    public static CommandGroup newGroup() {
+        return new CommandGroup(CommandFamily.LOGS).each(command -> command.counts(RateLimitClass.GENERAL));
     }
 
-    /** A command that always names its project. */
-    public static CommandSpec onProject(Permission permission, String name, String summary) {
-        return command(permission, name, summary).of(ResourceKind.PROJECT, ExtensionFields.PROJECT);
+    /** A view for commands that always name their project. */
+    public static CommandGroup onProject(CommandGroup group) {
+        return group.of(ResourceKind.PROJECT, ExtensionFields.PROJECT)
+                .each(command -> command.takes(ExtensionFields.PROJECT));
     }
 
-    /** A command that needs its permission on queues. Its handler checks the name. */
-    public static CommandSpec onQueues(Permission permission, String name, String summary) {
-        return command(permission, name, summary).on(PermissionDomain.QUEUE);
+    /** A group whose commands all name their project. */
+    public static CommandGroup newProjectGroup() {
+        return onProject(newGroup());
     }
 
-    /** @param access READONLY or WRITE */
-    public static CommandSpec administrative(CommandFlag access, String name, String summary) {
-        return CommandSpec.other(CommandFamily.LOGS, Permission.ADMIN, name, summary)
-                .flagged(access)
-                .counts(RateLimitClass.GENERAL)
-                .on(PermissionDomain.ADMIN);
+    /** A group whose commands need their permission on queues. The handler checks the name. */
+    public static CommandGroup newQueueGroup() {
+        return newGroup().each(command -> command.on(PermissionDomain.QUEUE));
+    }
+
+    /** A view for commands on the server as a whole, which are READONLY or WRITE. */
+    public static CommandGroup onServer(CommandGroup group, CommandFlag access) {
+        return group.each(command -> command.on(PermissionDomain.ADMIN).flagged(access));
     }
 
     /** Adds a route at its own path and at further ones, each also below {@link #PROJECT_PATH}. */
@@ -61,9 +61,7 @@ public final class ExtensionCommands {
     }
 
     /** Optional query parameters that compare these fields, written as text. */
-    public static FieldSchema filters(Field... fields) {
-        Field[] untyped = new Field[fields.length];
-        Arrays.setAll(untyped, i -> fields[i].as(JsonType.ANY));
-        return FieldSchema.optional(untyped);
+    public static FieldSchema filters(FieldSource... fields) {
+        return FieldSchema.optional(fields).map(field -> field.as(JsonType.ANY));
     }
 }

@@ -1,26 +1,22 @@
 package io.synap.jobs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onQueues;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.protocol.command.Field.any;
-import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.logs.descriptor.LogFields;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of job runs. Immutable. */
 public final class JobRunDescriptors {
@@ -76,18 +72,20 @@ public final class JobRunDescriptors {
             PROGRESS,
             optional(NOTE, CORRELATION_ID, CAUSATION_ID));
 
-    public static final CommandSpec RUN = onQueues(WRITE, "jobs.run", "Publishes a job.")
+    public static final CommandGroup ALL = ExtensionCommands.newQueueGroup();
+
+    public static final CommandSpec RUN = ALL.write("jobs.run", "Publishes a job.")
             .takes(JobTypeDescriptors.TYPE, optional(PAYLOAD, KEY, DELAY_MS, CORRELATION_ID, CAUSATION_ID))
             .answers(JOB_RUN_TYPE)
             .at(post("/api/v1/jobs/{type}/run").status(202));
-    public static final CommandSpec REPORT = onQueues(
-                    WRITE, "jobs.report", "Stores the progress or the result of a job, and renews its lease.")
+    public static final CommandSpec REPORT = ALL.write(
+                    "jobs.report", "Stores the progress or the result of a job, and renews its lease.")
             .needs(READ)
             .takes(JobTypeDescriptors.TYPE, RECEIPT, optional(PROGRESS, NOTE, RESULT))
             .answers(RUN_STATE)
             .at(post("/api/v1/jobs/{type}/progress"));
-    public static final CommandSpec LIST_RUNS = onQueues(
-                    READ, "jobs.list_runs", "Lists the history of jobs, the newest first.")
+    public static final CommandSpec LIST_RUNS = ALL.read(
+                    "jobs.list_runs", "Lists the history of jobs, the newest first.")
             .takes(
                     filters(
                             ID,
@@ -102,16 +100,13 @@ public final class JobRunDescriptors {
                             LAST_ERROR,
                             CORRELATION_ID,
                             CAUSATION_ID),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", JOB_RUN_TYPE, "The runs."), ERROR, METADATA)
+                    LIST_OPTIONS)
+            .answers(LogFields.pageOf(JOB_RUN_TYPE, "The runs."))
             .at(get("/api/v1/jobs/runs"));
-    public static final CommandSpec GET_RUN = onQueues(READ, "jobs.get_run", "Shows a job with its result.")
+    public static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result.")
             .takes(ID)
             .answers(RUN_STATE, optional(RESULT))
             .at(get("/api/v1/jobs/runs/{id}"));
-
-    public static final List<CommandSpec> ALL = List.of(RUN, REPORT, LIST_RUNS, GET_RUN);
 
     private JobRunDescriptors() {}
 }

@@ -1,30 +1,25 @@
 package io.synap.jobs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onQueues;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
-import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.logs.descriptor.LogFields;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import java.net.URL;
-import java.util.List;
 
 /** The commands and fields of job types. Immutable. */
 public final class JobTypeDescriptors {
@@ -68,22 +63,24 @@ public final class JobTypeDescriptors {
     private static final FieldSchema JOB_SETTINGS =
             optional(DESCRIPTION, URL, SECRET, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS, CONCURRENCY);
 
-    public static final CommandSpec CREATE_TYPE = onQueues(
-                    CONFIGURE, "jobs.create_type", "Creates a type of job with its queue.")
+    public static final CommandGroup ALL = ExtensionCommands.newQueueGroup();
+
+    public static final CommandSpec CREATE_TYPE = ALL.configure(
+                    "jobs.create_type", "Creates a type of job with its queue.")
             .takes(TYPE, HANDLER, JOB_SETTINGS)
             .answers(JOB_TYPE_TYPE, optional(SECRET))
             .at(post("/api/v1/jobs").status(201));
-    public static final CommandSpec LIST = onQueues(
-                    READ, "jobs.list", "Lists the types of jobs with the figures of their queues.")
-            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LIST_OPTIONS, FILTER_OPERATORS)
-            .answers(array("data", JOB_TYPE_TYPE, "The types."), ERROR, METADATA)
+    public static final CommandSpec LIST = ALL.read(
+                    "jobs.list", "Lists the types of jobs with the figures of their queues.")
+            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(JOB_TYPE_TYPE, "The types."))
             .at(get("/api/v1/jobs"));
-    public static final CommandSpec GET_TYPE = onQueues(READ, "jobs.get_type", "Shows a type of job.")
+    public static final CommandSpec GET_TYPE = ALL.read("jobs.get_type", "Shows a type of job.")
             .takes(TYPE)
             .answers(JOB_TYPE_TYPE)
             .at(get("/api/v1/jobs/{type}"));
-    public static final CommandSpec UPDATE_TYPE = onQueues(
-                    CONFIGURE, "jobs.update_type", "Changes those settings of a type of job that are given.")
+    public static final CommandSpec UPDATE_TYPE = ALL.configure(
+                    "jobs.update_type", "Changes those settings of a type of job that are given.")
             .takes(TYPE, JOB_SETTINGS)
             .answers(
                     TYPE,
@@ -102,13 +99,11 @@ public final class JobTypeDescriptors {
                             COMPLETED,
                             DEAD_LETTERS))
             .at(put("/api/v1/jobs/{type}"));
-    public static final CommandSpec DELETE_TYPE = onQueues(
-                    CONFIGURE, "jobs.delete_type", "Deletes a type of job with its queue and its history.")
+    public static final CommandSpec DELETE_TYPE = ALL.configure(
+                    "jobs.delete_type", "Deletes a type of job with its queue and its history.")
             .takes(TYPE)
             .answers(TYPE, WAS_DELETED)
             .at(delete("/api/v1/jobs/{type}"));
-
-    public static final List<CommandSpec> ALL = List.of(CREATE_TYPE, LIST, GET_TYPE, UPDATE_TYPE, DELETE_TYPE);
 
     private JobTypeDescriptors() {}
 }

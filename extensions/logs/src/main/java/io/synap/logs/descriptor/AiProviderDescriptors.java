@@ -1,8 +1,6 @@
 package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.administrative;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.protocol.command.CommandTrait.SLOW;
 import static io.synap.protocol.command.CommandTrait.WAITS;
@@ -14,19 +12,18 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.RateLimitClass;
-import java.util.List;
 
 /** The commands and fields of AI providers. Immutable. */
 public final class AiProviderDescriptors {
@@ -65,25 +62,26 @@ public final class AiProviderDescriptors {
             CIRCUIT_BREAKER_TYPE,
             "One for each provider, and one as NAME:MODEL for each other model that has failures.");
 
-    public static final CommandSpec GET_AI = onProject(READ, "logs.get_ai", "Shows the AI providers of a project.")
-            .takes(PROJECT)
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+    private static final CommandGroup READING = ExtensionCommands.onServer(ALL, CommandFlag.READONLY);
+
+    public static final CommandSpec GET_AI = SCOPED.read("logs.get_ai", "Shows the AI providers of a project.")
             .answers(PROJECT, PROVIDER_CHOICE)
             .at(get(PROJECT_PATH + "/ai"));
-    public static final CommandSpec SET_AI = onProject(
-                    CONFIGURE, "logs.set_ai", "Chooses the AI providers of a project, in their order.")
-            .takes(PROJECT, optional(PROVIDERS))
+    public static final CommandSpec SET_AI = SCOPED.configure(
+                    "logs.set_ai", "Chooses the AI providers of a project, in their order.")
+            .takes(optional(PROVIDERS))
             .answers(PROJECT, PROVIDER_CHOICE)
             .at(put(PROJECT_PATH + "/ai"));
-    public static final CommandSpec RESET_AI = onProject(
-                    CONFIGURE, "logs.reset_ai", "Lets a project use the default AI providers of the server.")
-            .takes(PROJECT)
+    public static final CommandSpec RESET_AI = SCOPED.configure(
+                    "logs.reset_ai", "Lets a project use the default AI providers of the server.")
             .answers(PROJECT, PROVIDER_CHOICE)
             .at(delete(PROJECT_PATH + "/ai"));
-    public static final CommandSpec TEST_AI = onProject(
-                    CONFIGURE, "logs.test_ai", "Asks the AI providers of a project a question without logs.")
+    public static final CommandSpec TEST_AI = SCOPED.configure(
+                    "logs.test_ai", "Asks the AI providers of a project a question without logs.")
             .counts(RateLimitClass.AI)
             .with(SLOW, WAITS)
-            .takes(PROJECT)
             .answers(
                     string("text", "The answer of the model."),
                     PROVIDER,
@@ -95,25 +93,20 @@ public final class AiProviderDescriptors {
                     flag("cached", "Whether the answer is from the cache."),
                     flag("truncated", "Whether the limit of tokens or a filter of the provider has ended the text."))
             .at(post(PROJECT_PATH + "/ai/test"));
-    public static final CommandSpec LIST_BREAKERS = administrative(
-                    CommandFlag.READONLY, "logs.list_breakers", "Shows the circuit breakers of the AI providers.")
+    public static final CommandSpec LIST_BREAKERS = READING.admin(
+                    "logs.list_breakers", "Shows the circuit breakers of the AI providers.")
             .answers(BREAKERS)
             .at(get("/api/v1/circuit-breakers"));
     // The breakers and the cache are on the heap of one server, so changing them is no write.
-    public static final CommandSpec RESET_BREAKERS = administrative(
-                    CommandFlag.READONLY,
-                    "logs.reset_breakers",
-                    "Closes the circuit breaker of one AI provider, or all.")
+    public static final CommandSpec RESET_BREAKERS = READING.admin(
+                    "logs.reset_breakers", "Closes the circuit breaker of one AI provider, or all.")
             .takes(optional(PROVIDER))
             .answers(BREAKERS)
             .at(post("/api/v1/circuit-breakers/reset"));
-    public static final CommandSpec CLEAR_CACHE = administrative(
-                    CommandFlag.READONLY, "logs.clear_cache", "Removes all cached answers of AI providers.")
+    public static final CommandSpec CLEAR_CACHE = READING.admin(
+                    "logs.clear_cache", "Removes all cached answers of AI providers.")
             .answers(integer("cleared", "How many answers were removed."))
             .at(post("/api/v1/cache/clear"));
-
-    public static final List<CommandSpec> ALL =
-            List.of(GET_AI, SET_AI, RESET_AI, TEST_AI, LIST_BREAKERS, RESET_BREAKERS, CLEAR_CACHE);
 
     private AiProviderDescriptors() {}
 }

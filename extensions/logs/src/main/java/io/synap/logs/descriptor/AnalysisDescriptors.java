@@ -1,10 +1,7 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.FROM;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.extension.command.ExtensionFields.TO;
@@ -41,17 +38,15 @@ import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of analyses. Immutable. */
 public final class AnalysisDescriptors {
@@ -200,19 +195,17 @@ public final class AnalysisDescriptors {
             string("analysis_id", "Only this analysis. Its end is sent also if that was long ago."),
             string("cursor", "Continue after the event with this cursor."));
 
-    public static final CommandSpec START_ANALYSIS = onProject(
-                    WRITE, "logs.start_analysis", "Starts an analysis of a file, a room or all records.")
-            .takes(
-                    PROJECT,
-                    optional(FILE, ROOM, NAME, REFRESH, WAIT, FROM, TO),
-                    FindingDescriptors.BODY_FILTERS,
-                    FILTER_OPERATORS)
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+
+    public static final CommandSpec START_ANALYSIS = SCOPED.write(
+                    "logs.start_analysis", "Starts an analysis of a file, a room or all records.")
+            .takes(optional(FILE, ROOM, NAME, REFRESH, WAIT, FROM, TO), FindingDescriptors.BODY_FILTERS)
             .answers(ANALYSIS_TYPE, flag("cached", "Whether this is an earlier analysis of the same records."))
             .at(post(PROJECT_PATH + "/analyses").status(202));
-    public static final CommandSpec LIST_ANALYSES = onProject(
-                    READ, "logs.list_analyses", "Lists the analyses of a project, the newest first.")
+    public static final CommandSpec LIST_ANALYSES = SCOPED.read(
+                    "logs.list_analyses", "Lists the analyses of a project, the newest first.")
             .takes(
-                    PROJECT,
                     optional(DELETED, COUNT),
                     filters(
                             ID,
@@ -227,26 +220,25 @@ public final class AnalysisDescriptors {
                             integer("anomalies", "Only those with so many anomalies."),
                             CREATED_MS,
                             FileUploadDescriptors.ENDED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
+                    LIST_OPTIONS)
             .answers(
                     array("data", ANALYSIS_TYPE, "The analyses, without their results."),
                     ERROR,
                     field("metadata", ANALYSIS_PAGE_TYPE, "The position of this page."))
             .at(get(PROJECT_PATH + "/analyses"));
-    public static final CommandSpec GET_ANALYSIS = onProject(
-                    READ, "logs.get_analysis", "Shows an analysis, with its result if it is completed.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec GET_ANALYSIS = SCOPED.read(
+                    "logs.get_analysis", "Shows an analysis, with its result if it is completed.")
+            .takes(ID)
             .answers(ANALYSIS_TYPE)
             .at(get(PROJECT_PATH + "/analyses/{id}"));
-    public static final CommandSpec DELETE_ANALYSIS = onProject(
-                    CONFIGURE, "logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
-            .takes(PROJECT, ID, optional(HARD, CANCEL_ONLY))
+    public static final CommandSpec DELETE_ANALYSIS = SCOPED.configure(
+                    "logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
+            .takes(ID, optional(HARD, CANCEL_ONLY))
             .answers(ID, STATUS, WAS_DELETED, REMOVED)
             .at(delete(PROJECT_PATH + "/analyses/{id}"));
-    public static final CommandSpec COMPARE_ANALYSES = onProject(
-                    READ, "logs.compare_analyses", "Shows what has changed since an earlier analysis.")
-            .takes(PROJECT, ID, optional(EARLIER))
+    public static final CommandSpec COMPARE_ANALYSES = SCOPED.read(
+                    "logs.compare_analyses", "Shows what has changed since an earlier analysis.")
+            .takes(ID, optional(EARLIER))
             .answers(
                     ID,
                     EARLIER,
@@ -261,8 +253,8 @@ public final class AnalysisDescriptors {
                             "Durations whose median or p95 has changed by a factor of 1.25."),
                     flag("partial", "Whether differences can be missing."))
             .at(get(PROJECT_PATH + "/analyses/{id}/comparison"));
-    public static final CommandSpec ANALYSIS_METRICS = command(
-                    READ, "logs.analysis_metrics", "Shows the counts, the times and the quality of an analysis.")
+    public static final CommandSpec ANALYSIS_METRICS = ALL.read(
+                    "logs.analysis_metrics", "Shows the counts, the times and the quality of an analysis.")
             .takes(ID)
             .answers(
                     ID,
@@ -273,18 +265,9 @@ public final class AnalysisDescriptors {
                     field("performance", ANALYSIS_PERFORMANCE_TYPE, "Its times and its size."))
             .at(get("/api/v1/analyses/{id}/metrics"))
             .at(get("/api/v1/analyses/{id}/performance-metrics"));
-    public static final CommandSpec SUBSCRIBE_ANALYSES = command(
-                    READ, "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
+    public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
+                    "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
             .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."));
-
-    public static final List<CommandSpec> ALL = List.of(
-            START_ANALYSIS,
-            LIST_ANALYSES,
-            GET_ANALYSIS,
-            DELETE_ANALYSIS,
-            COMPARE_ANALYSES,
-            ANALYSIS_METRICS,
-            SUBSCRIBE_ANALYSES);
 
     private AnalysisDescriptors() {}
 }

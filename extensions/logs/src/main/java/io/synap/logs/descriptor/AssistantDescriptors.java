@@ -1,8 +1,6 @@
 package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.onProject;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.protocol.command.CommandTrait.SLOW;
 import static io.synap.protocol.command.CommandTrait.STREAMS;
 import static io.synap.protocol.command.CommandTrait.WAITS;
@@ -17,14 +15,14 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.RateLimitClass;
-import java.util.List;
 
 /** The commands and fields of explanations and the chat. Immutable. */
 public final class AssistantDescriptors {
@@ -81,22 +79,22 @@ public final class AssistantDescriptors {
     public static final Field MESSAGES = array(
             "messages", CHAT_MESSAGE_TYPE, "The conversation so far. Without message, its last one is the question.");
 
-    public static final CommandSpec EXPLAIN = onProject(
-                    READ, "logs.explain", "Explains a pattern, an entry or an analysis, by a model or by rules.")
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec EXPLAIN = ALL.read(
+                    "logs.explain", "Explains a pattern, an entry or an analysis, by a model or by rules.")
             .counts(RateLimitClass.AI)
             .with(SLOW, STREAMS, WAITS)
-            .takes(PROJECT, optional(PATTERN_ID, TEXT), ASSISTANT_OPTIONS)
+            .takes(optional(PATTERN_ID, TEXT), ASSISTANT_OPTIONS)
             .answers(ASSISTANT_REPLY)
             .at(post(PROJECT_PATH + "/explain").answersAs("application/json", "text/event-stream"));
-    public static final CommandSpec CHAT = onProject(
-                    READ, "logs.chat", "Answers a question about an analysis, by a model or by rules.")
+    public static final CommandSpec CHAT = ALL.read(
+                    "logs.chat", "Answers a question about an analysis, by a model or by rules.")
             .counts(RateLimitClass.AI)
             .with(SLOW, STREAMS, WAITS)
-            .takes(PROJECT, optional(MESSAGE, MESSAGES), ASSISTANT_OPTIONS)
+            .takes(optional(MESSAGE, MESSAGES), ASSISTANT_OPTIONS)
             .answers(ASSISTANT_REPLY)
             .at(post(PROJECT_PATH + "/chat").answersAs("text/event-stream", "application/json"));
-
-    public static final List<CommandSpec> ALL = List.of(EXPLAIN, CHAT);
 
     private AssistantDescriptors() {}
 }

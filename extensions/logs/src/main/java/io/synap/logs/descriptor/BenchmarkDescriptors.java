@@ -1,6 +1,5 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.administrative;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.number;
@@ -11,11 +10,12 @@ import static io.synap.protocol.command.JsonType.choice;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of the built-in benchmark. Immutable. */
 public final class BenchmarkDescriptors {
@@ -60,32 +60,32 @@ public final class BenchmarkDescriptors {
             optional(string("error", "Why the run has failed.")),
             string("measures", "What the figures include, as sentences."));
 
-    public static final CommandSpec START = administrative(
-                    CommandFlag.WRITE, "benchmark.start", "Starts the built-in benchmark.")
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup READING = ExtensionCommands.onServer(ALL, CommandFlag.READONLY);
+    private static final CommandGroup WRITING = ExtensionCommands.onServer(ALL, CommandFlag.WRITE);
+
+    public static final CommandSpec START = WRITING.admin("benchmark.start", "Starts the built-in benchmark.")
             .takes(optional(FAMILIES, DURATION_MS, CLIENTS, VALUE_BYTES))
             .answers(BENCHMARK_TYPE)
             .at(post("/api/v1/benchmarks").status(202));
-    public static final CommandSpec LIST = administrative(
-                    CommandFlag.READONLY, "benchmark.list", "Lists the last runs of the benchmark, the newest first.")
+    public static final CommandSpec LIST = READING.admin(
+                    "benchmark.list", "Lists the last runs of the benchmark, the newest first.")
             .answers(array("benchmarks", BENCHMARK_TYPE, "The last 20 runs."))
             .at(get("/api/v1/benchmarks"));
-    public static final CommandSpec GET = administrative(
-                    CommandFlag.READONLY, "benchmark.get", "Shows a run of the benchmark.")
+    public static final CommandSpec GET = READING.admin("benchmark.get", "Shows a run of the benchmark.")
             .takes(ID)
             .answers(BENCHMARK_TYPE)
             .at(get("/api/v1/benchmarks/{id}"));
-    public static final CommandSpec REPORT = administrative(
-                    CommandFlag.READONLY, "benchmark.report", "Shows a run of the benchmark as a web page.")
+    public static final CommandSpec REPORT = READING.admin(
+                    "benchmark.report", "Shows a run of the benchmark as a web page.")
             .unnamed()
             .takes(ID)
             .at(get("/api/v1/benchmarks/{id}/report").answersAs("text/html"));
-    public static final CommandSpec CANCEL = administrative(
-                    CommandFlag.WRITE, "benchmark.cancel", "Ends a run of the benchmark, if it is running.")
+    public static final CommandSpec CANCEL = WRITING.admin(
+                    "benchmark.cancel", "Ends a run of the benchmark, if it is running.")
             .takes(ID)
             .answers(BENCHMARK_TYPE)
             .at(post("/api/v1/benchmarks/{id}/cancel"));
-
-    public static final List<CommandSpec> ALL = List.of(START, LIST, GET, REPORT, CANCEL);
 
     private BenchmarkDescriptors() {}
 }

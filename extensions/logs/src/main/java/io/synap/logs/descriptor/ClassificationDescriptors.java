@@ -1,17 +1,12 @@
 package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.CATEGORY;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LEVEL;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
 import static io.synap.logs.descriptor.LogFields.SEVERITY;
 import static io.synap.logs.descriptor.LogFields.TEMPLATE;
@@ -25,18 +20,17 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
 /** The commands and fields of pattern classification. Immutable. */
 public final class ClassificationDescriptors {
@@ -70,31 +64,30 @@ public final class ClassificationDescriptors {
                     array("unless", STRING, "Phrases of which none may be there.")));
     private static final Field CLASSIFICATION_RULES = array("rules", CLASS_RULE_TYPE, "The rules.");
 
-    public static final CommandSpec GET_RULES = onProject(
-                    READ, "logs.get_rules", "Shows the rules that classify the patterns of a project.")
-            .takes(PROJECT, optional(BUILT_IN))
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec GET_RULES = ALL.read(
+                    "logs.get_rules", "Shows the rules that classify the patterns of a project.")
+            .takes(optional(BUILT_IN))
             .answers(CLASSIFICATION_RULES, TEXT)
             .at(get(PROJECT_PATH + "/classes/rules"));
-    public static final CommandSpec SET_RULES = onProject(
-                    CONFIGURE, "logs.set_rules", "Replaces the rules of a project.")
-            .takes(PROJECT, optional(RULES, TEXT))
+    public static final CommandSpec SET_RULES = ALL.configure("logs.set_rules", "Replaces the rules of a project.")
+            .takes(optional(RULES, TEXT))
             .answers(CLASSIFICATION_RULES, TEXT)
             .at(put(PROJECT_PATH + "/classes/rules"));
-    public static final CommandSpec GET_RULES_FILE = onProject(
-                    READ, "logs.get_rules_file", "Shows the rules of a project as YAML.")
+    public static final CommandSpec GET_RULES_FILE = ALL.read(
+                    "logs.get_rules_file", "Shows the rules of a project as YAML.")
             .unnamed()
-            .takes(ANY_PARAMETERS, PROJECT, optional(BUILT_IN))
+            .takes(ANY_PARAMETERS, optional(BUILT_IN))
             .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."))
             .at(get(PROJECT_PATH + "/classes/rules.yaml").answersAs("application/yaml"));
-    public static final CommandSpec SET_RULES_FILE = onProject(
-                    CONFIGURE, "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
+    public static final CommandSpec SET_RULES_FILE = ALL.configure(
+                    "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
             .unnamed()
-            .takes(PROJECT)
             .answers(CLASSIFICATION_RULES, TEXT)
             .at(put(PROJECT_PATH + "/classes/rules.yaml").body(Route.Body.BYTES));
-    public static final CommandSpec CLASSIFY = onProject(
-                    READ, "logs.classify", "Classifies a message, and stores nothing.")
-            .takes(PROJECT, MESSAGE, optional(LEVEL, RULES, TEXT))
+    public static final CommandSpec CLASSIFY = ALL.read("logs.classify", "Classifies a message, and stores nothing.")
+            .takes(MESSAGE, optional(LEVEL, RULES, TEXT))
             .answers(
                     TEMPLATE,
                     LEVEL,
@@ -103,41 +96,26 @@ public final class ClassificationDescriptors {
                     PatternDescriptors.CONFIDENCE,
                     PatternDescriptors.EVIDENCE)
             .at(post(PROJECT_PATH + "/classes/test"));
-    public static final CommandSpec CORRECT_PATTERN = onProject(
-                    CONFIGURE,
+    public static final CommandSpec CORRECT_PATTERN = ALL.configure(
                     "logs.correct_pattern",
                     "Sets the category or the severity of a pattern. Similar patterns learn from it.")
-            .takes(PROJECT, ID, optional(CLASSIFICATION_CATEGORY, CLASSIFICATION_SEVERITY))
+            .takes(ID, optional(CLASSIFICATION_CATEGORY, CLASSIFICATION_SEVERITY))
             .answers(
                     PatternDescriptors.SUMMARY_CATEGORY,
                     CLASSIFY_SEVERITY,
                     PatternDescriptors.CONFIDENCE,
                     PatternDescriptors.EVIDENCE)
             .at(put(PROJECT_PATH + "/patterns/{id}/correction"));
-    public static final CommandSpec UNDO_CORRECTION = onProject(
-                    CONFIGURE, "logs.undo_correction", "Removes the correction of a pattern.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec UNDO_CORRECTION = ALL.configure(
+                    "logs.undo_correction", "Removes the correction of a pattern.")
+            .takes(ID)
             .answers(WAS_DELETED)
             .at(delete(PROJECT_PATH + "/patterns/{id}/correction"));
-    public static final CommandSpec LIST_CORRECTIONS = onProject(
-                    READ, "logs.list_corrections", "Lists the corrections of a project, the latest first.")
-            .takes(
-                    PROJECT,
-                    filters(PATTERN_ID, TEMPLATE, CATEGORY, SEVERITY, CORRECTED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", CLASS_CORRECTION_TYPE, "The corrections."), ERROR, METADATA)
+    public static final CommandSpec LIST_CORRECTIONS = ALL.read(
+                    "logs.list_corrections", "Lists the corrections of a project, the latest first.")
+            .takes(filters(PATTERN_ID, TEMPLATE, CATEGORY, SEVERITY, CORRECTED_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(CLASS_CORRECTION_TYPE, "The corrections."))
             .at(get(PROJECT_PATH + "/classes/corrections"));
-
-    public static final List<CommandSpec> ALL = List.of(
-            GET_RULES,
-            SET_RULES,
-            GET_RULES_FILE,
-            SET_RULES_FILE,
-            CLASSIFY,
-            CORRECT_PATTERN,
-            UNDO_CORRECTION,
-            LIST_CORRECTIONS);
 
     private ClassificationDescriptors() {}
 }

@@ -1,9 +1,6 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.onProject;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
 import static io.synap.protocol.command.CommandTrait.STREAMS;
 import static io.synap.protocol.command.CommandTrait.WAITS;
@@ -11,13 +8,13 @@ import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.get;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of exports. Immutable. */
 public final class ExportDescriptors {
@@ -47,64 +44,57 @@ public final class ExportDescriptors {
 
     private static final FieldSchema TABLE_OPTIONS = optional(TABLE, PARTIAL, REDACT);
 
-    public static final CommandSpec EXPORT_ANALYSIS_HTML = onProject(
-                    READ, "logs.export_analysis_html", "Exports an analysis as HTML.")
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec EXPORT_ANALYSIS_HTML = ALL.read(
+                    "logs.export_analysis_html", "Exports an analysis as HTML.")
             .with(STREAMS, WAITS)
             .unnamed()
-            .takes(PROJECT, EXPORT_ID, optional(REDACT))
+            .takes(EXPORT_ID, optional(REDACT))
             .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/analyses/{id}/export/html").answersAs("text/html"));
-    public static final CommandSpec EXPORT_ANALYSIS_JSON = onProject(
-                    READ, "logs.export_analysis_json", "Exports an analysis as JSON.")
+    public static final CommandSpec EXPORT_ANALYSIS_JSON = ALL.read(
+                    "logs.export_analysis_json", "Exports an analysis as JSON.")
             .with(STREAMS, WAITS)
             .unnamed()
-            .takes(PROJECT, EXPORT_ID, TABLE_OPTIONS)
+            .takes(EXPORT_ID, TABLE_OPTIONS)
             .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/analyses/{id}/export/json"));
-    public static final CommandSpec EXPORT_ANALYSIS_JSONL = onProject(
-                    READ, "logs.export_analysis_jsonl", "Exports an analysis as JSON lines.")
+    public static final CommandSpec EXPORT_ANALYSIS_JSONL = ALL.read(
+                    "logs.export_analysis_jsonl", "Exports an analysis as JSON lines.")
             .with(STREAMS, WAITS)
             .unnamed()
-            .takes(PROJECT, EXPORT_ID, TABLE_OPTIONS)
+            .takes(EXPORT_ID, TABLE_OPTIONS)
             .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/analyses/{id}/export/jsonl").answersAs("application/x-ndjson"));
-    public static final CommandSpec EXPORT_ANALYSIS_CSV = onProject(
-                    READ, "logs.export_analysis_csv", "Exports an analysis as CSV.")
+    public static final CommandSpec EXPORT_ANALYSIS_CSV = ALL.read(
+                    "logs.export_analysis_csv", "Exports an analysis as CSV.")
             .with(STREAMS, WAITS)
             .unnamed()
-            .takes(PROJECT, EXPORT_ID, TABLE_OPTIONS, optional(COLUMNS, DELIMITER, BOM, EXCEL))
+            .takes(EXPORT_ID, TABLE_OPTIONS, optional(COLUMNS, DELIMITER, BOM, EXCEL))
             .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/analyses/{id}/export/csv").answersAs("text/csv"));
-    public static final CommandSpec EXPORT_RECORDS_JSON = onProject(
-                    READ, "logs.export_records_json", "Exports the records of a project as JSON.")
+    public static final CommandSpec EXPORT_RECORDS_JSON = ALL.read(
+                    "logs.export_records_json", "Exports the records of a project as JSON.")
             .with(STREAMS, WAITS)
             .unnamed()
-            .takes(PROJECT, optional(Q, REDACT), RECORD_SELECTION, FILTER_OPERATORS)
+            .takes(optional(Q, REDACT), RECORD_SELECTION)
             .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/export/json"));
-    public static final CommandSpec EXPORT_RECORDS_JSONL = onProject(
-                    READ, "logs.export_records_jsonl", "Exports the records of a project as JSON lines.")
+    public static final CommandSpec EXPORT_RECORDS_JSONL = ALL.read(
+                    "logs.export_records_jsonl", "Exports the records of a project as JSON lines.")
             .with(STREAMS, WAITS)
             .unnamed()
-            .takes(PROJECT, optional(Q, REDACT), RECORD_SELECTION, FILTER_OPERATORS)
+            .takes(optional(Q, REDACT), RECORD_SELECTION)
             .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/export/jsonl").answersAs("application/x-ndjson"));
-    public static final CommandSpec EXPORT_RECORDS_CSV = onProject(
-                    READ, "logs.export_records_csv", "Exports the records of a project as CSV.")
+    public static final CommandSpec EXPORT_RECORDS_CSV = ALL.read(
+                    "logs.export_records_csv", "Exports the records of a project as CSV.")
             .with(STREAMS, WAITS)
             .unnamed()
-            .takes(PROJECT, optional(Q, REDACT, COLUMNS, DELIMITER, BOM, EXCEL), RECORD_SELECTION, FILTER_OPERATORS)
+            .takes(optional(Q, REDACT, COLUMNS, DELIMITER, BOM, EXCEL), RECORD_SELECTION)
             .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/export/csv").answersAs("text/csv"));
-
-    public static final List<CommandSpec> ALL = List.of(
-            EXPORT_ANALYSIS_HTML,
-            EXPORT_ANALYSIS_JSON,
-            EXPORT_ANALYSIS_JSONL,
-            EXPORT_ANALYSIS_CSV,
-            EXPORT_RECORDS_JSON,
-            EXPORT_RECORDS_JSONL,
-            EXPORT_RECORDS_CSV);
 
     private ExportDescriptors() {}
 }

@@ -1,23 +1,19 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.BYTES;
 import static io.synap.logs.descriptor.LogFields.CREATED_MS;
 import static io.synap.logs.descriptor.LogFields.DELETED;
 import static io.synap.logs.descriptor.LogFields.DELETED_MS;
 import static io.synap.logs.descriptor.LogFields.ENTRIES;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.ERROR_TEXT;
 import static io.synap.logs.descriptor.LogFields.FORMATS;
 import static io.synap.logs.descriptor.LogFields.HARD;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LINES;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.PROBLEMS;
 import static io.synap.logs.descriptor.LogFields.REMOVED;
@@ -28,19 +24,17 @@ import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
 /** The commands and fields of uploaded files. Immutable. */
 public final class FileUploadDescriptors {
@@ -66,16 +60,17 @@ public final class FileUploadDescriptors {
             CREATED_MS,
             optional(ENDED_MS, DELETED_MS));
 
-    public static final CommandSpec UPLOAD_FILE = onProject(
-                    WRITE, "logs.upload_file", "Uploads a log file, as the body or in a form.")
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec UPLOAD_FILE = ALL.write(
+                    "logs.upload_file", "Uploads a log file, as the body or in a form.")
             .unnamed()
-            .takes(PROJECT, optional(NAME, WAIT))
+            .takes(optional(NAME, WAIT))
             .answers(LOG_FILE_TYPE, optional(array("others", LOG_FILE_TYPE, "The further files of a form.")))
             .at(post(PROJECT_PATH + "/files").body(Route.Body.STREAM).status(201))
             .at(put(PROJECT_PATH + "/files").body(Route.Body.STREAM).status(201));
-    public static final CommandSpec LIST_FILES = onProject(READ, "logs.list_files", "Lists the files of a project.")
+    public static final CommandSpec LIST_FILES = ALL.read("logs.list_files", "Lists the files of a project.")
             .takes(
-                    PROJECT,
                     optional(DELETED),
                     filters(
                             ID,
@@ -88,22 +83,19 @@ public final class FileUploadDescriptors {
                             CREATED_MS,
                             ENDED_MS,
                             DELETED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", LOG_FILE_TYPE, "The files."), ERROR, METADATA)
+                    LIST_OPTIONS)
+            .answers(LogFields.pageOf(LOG_FILE_TYPE, "The files."))
             .at(get(PROJECT_PATH + "/files"));
-    public static final CommandSpec GET_FILE = onProject(
-                    READ, "logs.get_file", "Shows a file with the progress of its upload.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec GET_FILE = ALL.read(
+                    "logs.get_file", "Shows a file with the progress of its upload.")
+            .takes(ID)
             .answers(LOG_FILE_TYPE)
             .at(get(PROJECT_PATH + "/files/{id}"));
-    public static final CommandSpec DELETE_FILE = onProject(
-                    CONFIGURE, "logs.delete_file", "Hides a file and its records, or removes them.")
-            .takes(PROJECT, ID, optional(HARD))
+    public static final CommandSpec DELETE_FILE = ALL.configure(
+                    "logs.delete_file", "Hides a file and its records, or removes them.")
+            .takes(ID, optional(HARD))
             .answers(ID, WAS_DELETED, REMOVED)
             .at(delete(PROJECT_PATH + "/files/{id}"));
-
-    public static final List<CommandSpec> ALL = List.of(UPLOAD_FILE, LIST_FILES, GET_FILE, DELETE_FILE);
 
     private FileUploadDescriptors() {}
 }

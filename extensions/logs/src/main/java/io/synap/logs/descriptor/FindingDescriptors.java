@@ -1,30 +1,20 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.BODY;
 import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
-import static io.synap.logs.descriptor.LogFields.FORMAT;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LEVEL;
-import static io.synap.logs.descriptor.LogFields.LINES;
-import static io.synap.logs.descriptor.LogFields.LOGGER;
 import static io.synap.logs.descriptor.LogFields.MESSAGE;
 import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
-import static io.synap.logs.descriptor.LogFields.RECEIVED_MS;
 import static io.synap.logs.descriptor.LogFields.RECORD_FILTERS;
 import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
 import static io.synap.logs.descriptor.LogFields.SEARCH;
 import static io.synap.logs.descriptor.LogFields.SOURCE;
-import static io.synap.logs.descriptor.LogFields.SPAN_ID;
 import static io.synap.logs.descriptor.LogFields.TEMPLATE;
-import static io.synap.logs.descriptor.LogFields.THREAD;
 import static io.synap.logs.descriptor.LogFields.TIME_MS;
-import static io.synap.logs.descriptor.LogFields.TRACE_ID;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -37,14 +27,14 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of anomalies, correlations and bottlenecks. Immutable. */
 public final class FindingDescriptors {
@@ -202,26 +192,12 @@ public final class FindingDescriptors {
             array("errors", INTEGER, "Those with the level error or fatal."));
     static final Field BOTTLENECKS =
             array("bottlenecks", BOTTLENECK_TYPE, "The durations of each pattern and name, the greatest total first.");
-    static final FieldSchema BODY_FILTERS = optional(
-            ID,
-            TIME_MS,
-            RECEIVED_MS,
-            SOURCE,
-            LEVEL,
-            LOGGER,
-            THREAD,
-            TRACE_ID,
-            SPAN_ID,
-            PATTERN_ID,
-            FORMAT,
-            MESSAGE,
-            BODY,
-            LINES,
-            SEARCH);
+    static final FieldSchema BODY_FILTERS =
+            optional(ID, LogFields.SEARCHABLE, SEARCH).withFilters();
     private static final FieldSchema SCAN_OPTIONS =
             FieldSchema.of(optional(LIMIT, TIMEOUT_MS, FINDING_FROM, FINDING_TO), BODY_FILTERS);
     private static final FieldSchema CORRELATION_OPTIONS =
-            FieldSchema.of(PROJECT, optional(PROJECTS, BY, ACROSS, LAG_MS, SUPPORT_MIN, SENSITIVITY));
+            optional(PROJECTS, BY, ACROSS, LAG_MS, SUPPORT_MIN, SENSITIVITY);
     private static final FieldSchema CORRELATION_RESULT = FieldSchema.of(
             array("correlations", LOG_CORRELATION_TYPE, "The pairs, the strongest first."),
             TOTAL,
@@ -230,9 +206,11 @@ public final class FindingDescriptors {
             PARTIAL,
             LIMITS_REACHED);
 
-    public static final CommandSpec BOTTLENECKS_COMMAND = onProject(
-                    READ, "logs.bottlenecks", "Shows the durations in records, the greatest total first.")
-            .takes(PROJECT, optional(FINDING_LIMIT), RECORD_SELECTION, FILTER_OPERATORS)
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec BOTTLENECKS_COMMAND = ALL.read(
+                    "logs.bottlenecks", "Shows the durations in records, the greatest total first.")
+            .takes(optional(FINDING_LIMIT), RECORD_SELECTION)
             .answers(
                     BOTTLENECKS,
                     integer("series", "How many there are, also beyond the limit."),
@@ -241,13 +219,9 @@ public final class FindingDescriptors {
                             "Durations that were not counted, because there were more than 500 series."),
                     flag("timed_out", "Whether the reading has stopped after 10 seconds."))
             .at(get(PROJECT_PATH + "/bottlenecks"));
-    public static final CommandSpec FIND_ANOMALIES = onProject(
-                    READ, "logs.find_anomalies", "Finds what is unusual in the records of a project.")
-            .takes(
-                    PROJECT,
-                    optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION),
-                    SCAN_OPTIONS,
-                    FILTER_OPERATORS)
+    public static final CommandSpec FIND_ANOMALIES = ALL.read(
+                    "logs.find_anomalies", "Finds what is unusual in the records of a project.")
+            .takes(optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION), SCAN_OPTIONS)
             .answers(
                     array("findings", ANOMALY_FINDING_TYPE, "Those of errors first, and then by score."),
                     TOTAL,
@@ -257,28 +231,23 @@ public final class FindingDescriptors {
                     PARTIAL,
                     LIMITS_REACHED)
             .at(post(PROJECT_PATH + "/anomalies"));
-    public static final CommandSpec FIND_CORRELATIONS = onProject(
-                    READ, "logs.find_correlations", "Finds the patterns, sources or projects that follow each other.")
-            .takes(CORRELATION_OPTIONS, SCAN_OPTIONS, FILTER_OPERATORS)
+    public static final CommandSpec FIND_CORRELATIONS = ALL.read(
+                    "logs.find_correlations", "Finds the patterns, sources or projects that follow each other.")
+            .takes(CORRELATION_OPTIONS, SCAN_OPTIONS)
             .answers(CORRELATION_RESULT)
             .at(post(PROJECT_PATH + "/correlations"));
-    public static final CommandSpec FIND_ERROR_CORRELATIONS = onProject(
-                    READ, "logs.find_error_correlations", "Finds what comes before and after errors.")
+    public static final CommandSpec FIND_ERROR_CORRELATIONS = ALL.read(
+                    "logs.find_error_correlations", "Finds what comes before and after errors.")
             .takes(
                     CORRELATION_OPTIONS,
                     optional(LIMIT, TIMEOUT_MS),
                     filters(FINDING_FROM, FINDING_TO, ID),
-                    RECORD_FILTERS,
-                    FILTER_OPERATORS)
+                    RECORD_FILTERS)
             .answers(CORRELATION_RESULT)
             .at(get(PROJECT_PATH + "/error-correlations"));
-    public static final CommandSpec MULTI_LOG = onProject(
-                    READ, "logs.multi_log", "Puts several files or sources on one timeline, and compares their clocks.")
-            .takes(
-                    PROJECT,
-                    optional(PROJECTS, REFERENCE, APPLY_SKEW, SKEW_MAX_MS, ID_ATTRIBUTE, BUCKETS),
-                    SCAN_OPTIONS,
-                    FILTER_OPERATORS)
+    public static final CommandSpec MULTI_LOG = ALL.read(
+                    "logs.multi_log", "Puts several files or sources on one timeline, and compares their clocks.")
+            .takes(optional(PROJECTS, REFERENCE, APPLY_SKEW, SKEW_MAX_MS, ID_ATTRIBUTE, BUCKETS), SCAN_OPTIONS)
             .answers(
                     integer("start_ms", "The start of the first bucket."),
                     integer("bucket_ms", "The length of a bucket."),
@@ -288,9 +257,6 @@ public final class FindingDescriptors {
                     PARTIAL,
                     LIMITS_REACHED)
             .at(post(PROJECT_PATH + "/multi-log"));
-
-    public static final List<CommandSpec> ALL =
-            List.of(BOTTLENECKS_COMMAND, FIND_ANOMALIES, FIND_CORRELATIONS, FIND_ERROR_CORRELATIONS, MULTI_LOG);
 
     private FindingDescriptors() {}
 }

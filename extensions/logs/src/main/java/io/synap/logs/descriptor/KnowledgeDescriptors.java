@@ -1,18 +1,13 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.CREATED_MS;
 import static io.synap.logs.descriptor.LogFields.DELETED;
 import static io.synap.logs.descriptor.LogFields.DELETED_MS;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.HARD;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.REMOVED;
 import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
@@ -23,18 +18,16 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of the knowledge base. Immutable. */
 public final class KnowledgeDescriptors {
@@ -113,69 +106,67 @@ public final class KnowledgeDescriptors {
     private static final FieldSchema ENTRY_FILTERS =
             filters(ID, TITLE, TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS, HELPFUL_VOTES, UNHELPFUL_VOTES, UPDATED_MS);
     private static final FieldSchema ENTRY_PAGE =
-            FieldSchema.of(array("data", KNOWLEDGE_ENTRY_TYPE, "The entries."), ERROR, METADATA);
+            FieldSchema.of(LogFields.pageOf(KNOWLEDGE_ENTRY_TYPE, "The entries."));
     public static final Field ENTRIES = array("entries", KNOWLEDGE_CONTENT_TYPE, "The entries, at most 1,000.");
 
-    public static final CommandSpec CREATE = onProject(
-                    CONFIGURE, "logs.knowledge.create", "Adds an entry to the knowledge base.")
-            .takes(PROJECT, optional(ID), TITLE, CONTENT)
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+
+    public static final CommandSpec CREATE = SCOPED.configure(
+                    "logs.knowledge.create", "Adds an entry to the knowledge base.")
+            .takes(optional(ID), TITLE, CONTENT)
             .answers(KNOWLEDGE_ENTRY_TYPE)
             .at(post(PROJECT_PATH + "/knowledge").status(201));
-    public static final CommandSpec LIST = onProject(READ, "logs.knowledge.list", "Lists the entries of a project.")
+    public static final CommandSpec LIST = SCOPED.read("logs.knowledge.list", "Lists the entries of a project.")
             .takes(
-                    PROJECT,
                     optional(TAG, DELETED),
                     ENTRY_FILTERS,
                     filters(PATTERN_IDS, VISIBILITY, VERSION, UPDATED_BY, CREATED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
+                    LIST_OPTIONS)
             .answers(ENTRY_PAGE)
             .at(get(PROJECT_PATH + "/knowledge"));
-    public static final CommandSpec LIST_PUBLIC = command(
-                    READ, "logs.knowledge.list_public", "Lists the public entries of all projects.")
-            .takes(optional(TAG), ENTRY_FILTERS, LIST_OPTIONS, FILTER_OPERATORS)
+    public static final CommandSpec LIST_PUBLIC = ALL.read(
+                    "logs.knowledge.list_public", "Lists the public entries of all projects.")
+            .takes(optional(TAG), ENTRY_FILTERS, LIST_OPTIONS)
             .answers(ENTRY_PAGE)
             .at(get("/api/v1/knowledge/public"));
-    public static final CommandSpec GET = onProject(
-                    READ, "logs.knowledge.get", "Shows an entry of a project, or a public one.")
-            .takes(PROJECT, ID, optional(VERSION))
+    public static final CommandSpec GET = SCOPED.read(
+                    "logs.knowledge.get", "Shows an entry of a project, or a public one.")
+            .takes(ID, optional(VERSION))
             .answers(KNOWLEDGE_ENTRY_TYPE)
             .at(get(PROJECT_PATH + "/knowledge/{id}"));
-    public static final CommandSpec UPDATE = onProject(
-                    CONFIGURE, "logs.knowledge.update", "Changes those fields of an entry that are given.")
-            .takes(PROJECT, ID, optional(EXPECTED_VERSION, TITLE), CONTENT)
+    public static final CommandSpec UPDATE = SCOPED.configure(
+                    "logs.knowledge.update", "Changes those fields of an entry that are given.")
+            .takes(ID, optional(EXPECTED_VERSION, TITLE), CONTENT)
             .answers(KNOWLEDGE_ENTRY_TYPE)
             .at(put(PROJECT_PATH + "/knowledge/{id}"));
-    public static final CommandSpec DELETE = onProject(
-                    CONFIGURE, "logs.knowledge.delete", "Hides an entry, or removes it with its versions.")
-            .takes(PROJECT, ID, optional(HARD, EXPECTED_VERSION))
+    public static final CommandSpec DELETE = SCOPED.configure(
+                    "logs.knowledge.delete", "Hides an entry, or removes it with its versions.")
+            .takes(ID, optional(HARD, EXPECTED_VERSION))
             .answers(ID, WAS_DELETED, REMOVED)
             .at(delete(PROJECT_PATH + "/knowledge/{id}"));
-    public static final CommandSpec VERSIONS = onProject(
-                    READ, "logs.knowledge.versions", "Lists the versions of an entry.")
-            .takes(PROJECT, ID, filters(VERSION, TITLE, UPDATED_BY, UPDATED_MS), LIST_OPTIONS, FILTER_OPERATORS)
+    public static final CommandSpec VERSIONS = SCOPED.read("logs.knowledge.versions", "Lists the versions of an entry.")
+            .takes(ID, filters(VERSION, TITLE, UPDATED_BY, UPDATED_MS), LIST_OPTIONS)
             .answers(ENTRY_PAGE)
             .at(get(PROJECT_PATH + "/knowledge/{id}/versions"));
-    public static final CommandSpec RESTORE = onProject(
-                    CONFIGURE,
-                    "logs.knowledge.restore",
-                    "Restores a deleted entry, or the content of a former version.")
-            .takes(PROJECT, ID, optional(VERSION, EXPECTED_VERSION))
+    public static final CommandSpec RESTORE = SCOPED.configure(
+                    "logs.knowledge.restore", "Restores a deleted entry, or the content of a former version.")
+            .takes(ID, optional(VERSION, EXPECTED_VERSION))
             .answers(KNOWLEDGE_ENTRY_TYPE)
             .at(post(PROJECT_PATH + "/knowledge/{id}/restore"));
-    public static final CommandSpec VOTE = onProject(
-                    WRITE, "logs.knowledge.vote", "Sets whether an entry has helped the caller.")
-            .takes(PROJECT, ID, HELPFUL)
+    public static final CommandSpec VOTE = SCOPED.write(
+                    "logs.knowledge.vote", "Sets whether an entry has helped the caller.")
+            .takes(ID, HELPFUL)
             .answers(KNOWLEDGE_ENTRY_TYPE)
             .at(put(PROJECT_PATH + "/knowledge/{id}/feedback"));
-    public static final CommandSpec UNDO_VOTE = onProject(
-                    WRITE, "logs.knowledge.undo_vote", "Removes the caller's vote on an entry.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec UNDO_VOTE = SCOPED.write(
+                    "logs.knowledge.undo_vote", "Removes the caller's vote on an entry.")
+            .takes(ID)
             .answers(KNOWLEDGE_ENTRY_TYPE)
             .at(delete(PROJECT_PATH + "/knowledge/{id}/feedback"));
-    public static final CommandSpec SUGGEST = onProject(
-                    READ, "logs.knowledge.suggest", "Finds the entries that fit a pattern or a text.")
-            .takes(PROJECT, optional(PATTERN_ID, TEXT, KNOWLEDGE_LIMIT))
+    public static final CommandSpec SUGGEST = SCOPED.read(
+                    "logs.knowledge.suggest", "Finds the entries that fit a pattern or a text.")
+            .takes(optional(PATTERN_ID, TEXT, KNOWLEDGE_LIMIT))
             .answers(
                     array("suggestions", KNOWLEDGE_SUGGESTION_TYPE, "The entries that fit, the best first."),
                     string("encoder", "What compares meanings; empty if there are no entries."),
@@ -183,34 +174,19 @@ public final class KnowledgeDescriptors {
                     integer("entries_without_vector", "How many of them the model could not compare yet."))
             .at(get(PROJECT_PATH + "/knowledge-suggestions"))
             .at(post(PROJECT_PATH + "/knowledge-suggestions"));
-    public static final CommandSpec EXPORT = onProject(
-                    READ, "logs.knowledge.export", "Gives the entries in the form of an import.")
-            .takes(PROJECT, optional(AFTER))
+    public static final CommandSpec EXPORT = SCOPED.read(
+                    "logs.knowledge.export", "Gives the entries in the form of an import.")
+            .takes(optional(AFTER))
             .answers(ENTRIES, optional(NEXT))
             .at(get(PROJECT_PATH + "/knowledge-export"));
-    public static final CommandSpec IMPORT = onProject(
-                    CONFIGURE, "logs.knowledge.import", "Adds or replaces entries by their ids.")
-            .takes(PROJECT, ENTRIES, optional(NEXT))
+    public static final CommandSpec IMPORT = SCOPED.configure(
+                    "logs.knowledge.import", "Adds or replaces entries by their ids.")
+            .takes(ENTRIES, optional(NEXT))
             .answers(
                     integer("created", "The number of such entries."),
                     integer("updated", "The number of such entries."),
                     integer("unchanged", "The number of such entries."))
             .at(post(PROJECT_PATH + "/knowledge-import"));
-
-    public static final List<CommandSpec> ALL = List.of(
-            CREATE,
-            LIST,
-            LIST_PUBLIC,
-            GET,
-            UPDATE,
-            DELETE,
-            VERSIONS,
-            RESTORE,
-            VOTE,
-            UNDO_VOTE,
-            SUGGEST,
-            EXPORT,
-            IMPORT);
 
     private KnowledgeDescriptors() {}
 }

@@ -23,6 +23,7 @@ import static io.synap.protocol.command.JsonType.STRING;
 
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 
 /** The fields that several groups of commands on projects have in common. Immutable. */
 public final class LogFields {
@@ -101,26 +102,34 @@ public final class LogFields {
             integer("index", "The position of the line, from 0."),
             string("message", "Why it is refused."));
     static final FieldSchema PAGING = optional(ORDER_BY, ORDER, LIMIT, OFFSET, CURSOR);
-    public static final FieldSchema LIST_OPTIONS = FieldSchema.of(optional(SEARCH), PAGING);
+    public static final FieldSchema LIST_OPTIONS =
+            FieldSchema.of(optional(SEARCH), PAGING).withFilters();
     public static final Field METADATA = field("metadata", LOG_PAGE_TYPE, "The position of this page.");
-    static final FieldSchema RECORD_FILTERS = FieldSchema.of(
-            filters(
-                    TIME_MS,
-                    RECEIVED_MS,
-                    SOURCE,
-                    LEVEL,
-                    LOGGER,
-                    THREAD,
-                    TRACE_ID,
-                    SPAN_ID,
-                    PATTERN_ID,
-                    FORMAT,
-                    MESSAGE,
-                    BODY,
-                    LINES),
-            optional(SEARCH));
+    static final FieldSchema SEARCHABLE = FieldSchema.of(
+            TIME_MS,
+            RECEIVED_MS,
+            SOURCE,
+            LEVEL,
+            LOGGER,
+            THREAD,
+            TRACE_ID,
+            SPAN_ID,
+            PATTERN_ID,
+            FORMAT,
+            MESSAGE,
+            BODY,
+            LINES);
+    static final FieldSchema RECORD_FILTERS =
+            filters(SEARCHABLE).and(optional(SEARCH)).withFilters();
+    static final FieldSchema SHIPPER_RESPONSE =
+            FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The answer in the shipper's protocol.");
     static final FieldSchema RECORD_SELECTION = FieldSchema.of(filters(FROM, TO, ID), RECORD_FILTERS);
     public static final Field ERRORS = array("errors", REJECTED_LINE_TYPE, "The first ten reasons.");
 
     private LogFields() {}
+
+    /** The result of a list. */
+    public static FieldSchema pageOf(FieldSchema items, String description) {
+        return FieldSchema.of(array("data", items, description), ERROR, METADATA);
+    }
 }

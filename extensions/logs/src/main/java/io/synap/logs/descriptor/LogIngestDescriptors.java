@@ -2,9 +2,7 @@ package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.inBothScopes;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.ERRORS;
 import static io.synap.logs.descriptor.LogFields.SOURCE;
@@ -14,15 +12,15 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
 /** The commands and fields of log ingestion. Immutable. */
 public final class LogIngestDescriptors {
@@ -32,17 +30,20 @@ public final class LogIngestDescriptors {
     private static final Field CUT = integer("cut", "The number of lines that were too long, and are stored in part.");
     public static final Field INDEX = string("index", "The name of an index of Elasticsearch.");
 
-    public static final CommandSpec INGEST = onProject(WRITE, "logs.ingest", "Adds lines to a project.")
-            .takes(PROJECT, optional(SOURCE), LINES)
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+
+    public static final CommandSpec INGEST = SCOPED.write("logs.ingest", "Adds lines to a project.")
+            .takes(optional(SOURCE), LINES)
             .answers(ACCEPTED, REJECTED, CUT, ERRORS);
-    public static final CommandSpec PUSH = onProject(
-                    WRITE, "logs.push", "Adds the lines of a body to a project: text, NDJSON or JSON.")
+    public static final CommandSpec PUSH = SCOPED.write(
+                    "logs.push", "Adds the lines of a body to a project: text, NDJSON or JSON.")
             .unnamed()
-            .takes(PROJECT, optional(SOURCE))
+            .takes(optional(SOURCE))
             .answers(ACCEPTED, REJECTED, CUT, ERRORS)
             .at(post(PROJECT_PATH + "/logs").body(Route.Body.BYTES));
     public static final CommandSpec LOKI = inBothScopes(
-            command(WRITE, "logs.loki", "Adds lines to a project, with Loki's push.")
+            ALL.write("logs.loki", "Adds lines to a project, with Loki's push.")
                     .unnamed()
                     .takes(optional(PROJECT, SOURCE))
                     .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol.")),
@@ -50,7 +51,7 @@ public final class LogIngestDescriptors {
                     .body(Route.Body.BYTES)
                     .answersAs("application/json", "application/x-protobuf", "text/plain"));
     public static final CommandSpec OTLP = inBothScopes(
-            command(WRITE, "logs.otlp", "Adds lines to a project, with OTLP/HTTP.")
+            ALL.write("logs.otlp", "Adds lines to a project, with OTLP/HTTP.")
                     .unnamed()
                     .takes(optional(PROJECT, SOURCE))
                     .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol.")),
@@ -59,14 +60,14 @@ public final class LogIngestDescriptors {
                     .answersAs("application/json", "application/x-protobuf", "text/plain"),
             "/otlp/v1/logs");
     public static final CommandSpec GELF = inBothScopes(
-            command(WRITE, "logs.gelf", "Adds lines to a project, with GELF.")
+            ALL.write("logs.gelf", "Adds lines to a project, with GELF.")
                     .unnamed()
                     .takes(optional(PROJECT, SOURCE))
                     .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol.")),
             post("/gelf").body(Route.Body.BYTES).answersAs("application/json", "application/x-protobuf", "text/plain"));
     // A client that asks its base URL for the version needs one that is no other route: /elasticsearch.
-    public static final CommandSpec BULK = command(
-                    WRITE, "logs.bulk", "Adds lines to a project, with Elasticsearch's bulk API.")
+    public static final CommandSpec BULK = ALL.write(
+                    "logs.bulk", "Adds lines to a project, with Elasticsearch's bulk API.")
             .unnamed()
             .takes(optional(PROJECT, SOURCE, INDEX))
             .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."))
@@ -85,8 +86,8 @@ public final class LogIngestDescriptors {
             .at(post(PROJECT_PATH + "/elasticsearch/{index}/_bulk")
                     .body(Route.Body.BYTES)
                     .answersAs("application/json", "application/x-protobuf", "text/plain"));
-    public static final CommandSpec BULK_INFO = command(
-                    WRITE, "logs.bulk_info", "Answers the checks of Elasticsearch's clients.")
+    public static final CommandSpec BULK_INFO = ALL.write(
+                    "logs.bulk_info", "Answers the checks of Elasticsearch's clients.")
             .unnamed()
             .takes(ANY_PARAMETERS, optional(PROJECT))
             .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."))
@@ -98,8 +99,6 @@ public final class LogIngestDescriptors {
             .at(get(PROJECT_PATH + "/elasticsearch/").answersAs("application/json", "text/plain"))
             .at(get(PROJECT_PATH + "/elasticsearch/_cluster/health").answersAs("application/json", "text/plain"))
             .at(get(PROJECT_PATH + "/elasticsearch/_license").answersAs("application/json", "text/plain"));
-
-    public static final List<CommandSpec> ALL = List.of(INGEST, PUSH, LOKI, OTLP, GELF, BULK, BULK_INFO);
 
     private LogIngestDescriptors() {}
 }

@@ -1,10 +1,7 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.CURSOR;
 import static io.synap.extension.command.ExtensionFields.FROM;
 import static io.synap.extension.command.ExtensionFields.LIMIT;
@@ -52,20 +49,18 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
-import io.synap.protocol.command.CommandFamily;
+import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
+import io.synap.protocol.command.RateLimitClass;
 
 /** The commands and fields of records, searches and the live tail. Immutable. */
 public final class LogSearchDescriptors {
@@ -151,31 +146,28 @@ public final class LogSearchDescriptors {
     public static final FieldSchema TAIL_QUERY =
             FieldSchema.of(RECORD_SELECTION, optional(CURSOR)).withFilters();
 
-    public static final CommandSpec LIST_RECORDS = onProject(
-                    READ, "logs.list_records", "Lists the records of a project, the newest first.")
-            .takes(PROJECT, optional(COUNT), RECORD_SELECTION, PAGING, FILTER_OPERATORS)
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+
+    public static final CommandSpec LIST_RECORDS = SCOPED.read(
+                    "logs.list_records", "Lists the records of a project, the newest first.")
+            .takes(optional(COUNT), RECORD_SELECTION, PAGING)
             .answers(DATA, ERROR, METADATA)
             .at(get(PROJECT_PATH + "/logs"))
             .at(get(PROJECT_PATH + "/streaming/logs"));
-    public static final CommandSpec LIST_ALL_RECORDS = command(
-                    READ, "logs.list_all_records", "Lists the records of all projects that the caller may read.")
-            .takes(optional(COUNT), filters(FROM, TO, ID, PROJECT), RECORD_FILTERS, PAGING, FILTER_OPERATORS)
+    public static final CommandSpec LIST_ALL_RECORDS = ALL.read(
+                    "logs.list_all_records", "Lists the records of all projects that the caller may read.")
+            .takes(optional(COUNT), filters(FROM, TO, ID, PROJECT), RECORD_FILTERS, PAGING)
             .answers(DATA, ERROR, METADATA)
             .at(get("/api/v1/logs"));
-    public static final CommandSpec SEARCH_COMMAND = onProject(
-                    READ, "logs.search", "Finds records by time, fields, words or meaning, the newest first.")
-            .takes(
-                    PROJECT,
-                    SEARCH_TERMS,
-                    optional(SEARCH_COUNT, ROW_CURSORS),
-                    RECORD_SELECTION,
-                    PAGING,
-                    FILTER_OPERATORS)
+    public static final CommandSpec SEARCH_COMMAND = SCOPED.read(
+                    "logs.search", "Finds records by time, fields, words or meaning, the newest first.")
+            .takes(SEARCH_TERMS, optional(SEARCH_COUNT, ROW_CURSORS), RECORD_SELECTION, PAGING)
             .answers(DATA, ERROR, SEARCH_METADATA)
             .at(get(PROJECT_PATH + "/search"));
-    public static final CommandSpec HISTOGRAM = onProject(
-                    READ, "logs.histogram", "Counts the records that a search finds by steps of time.")
-            .takes(PROJECT, SEARCH_TERMS, optional(STEP_MS, BY, GROUPS), RECORD_SELECTION, FILTER_OPERATORS)
+    public static final CommandSpec HISTOGRAM = SCOPED.read(
+                    "logs.histogram", "Counts the records that a search finds by steps of time.")
+            .takes(SEARCH_TERMS, optional(STEP_MS, BY, GROUPS), RECORD_SELECTION)
             .answers(
                     BY,
                     STEP_MS,
@@ -184,9 +176,9 @@ public final class LogSearchDescriptors {
                     array("buckets", HISTOGRAM_BUCKET_TYPE, "The steps, also the empty ones."),
                     SEARCH_STATUS)
             .at(get(PROJECT_PATH + "/search/histogram"));
-    public static final CommandSpec TOP_VALUES = onProject(
-                    READ, "logs.top_values", "Finds the most frequent values of a field among the records of a search.")
-            .takes(PROJECT, SEARCH_TERMS, FIELD, optional(SEARCH_LIMIT), RECORD_SELECTION, FILTER_OPERATORS)
+    public static final CommandSpec TOP_VALUES = SCOPED.read(
+                    "logs.top_values", "Finds the most frequent values of a field among the records of a search.")
+            .takes(SEARCH_TERMS, FIELD, optional(SEARCH_LIMIT), RECORD_SELECTION)
             .answers(
                     FIELD,
                     TOTAL,
@@ -195,9 +187,8 @@ public final class LogSearchDescriptors {
                     array("values", PatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
                     SEARCH_STATUS)
             .at(get(PROJECT_PATH + "/search/values"));
-    public static final CommandSpec INDEX_STATUS = onProject(
-                    READ, "logs.index_status", "Shows how much of a project the search index of this node has.")
-            .takes(PROJECT)
+    public static final CommandSpec INDEX_STATUS = SCOPED.read(
+                    "logs.index_status", "Shows how much of a project the search index of this node has.")
             .answers(
                     INDEX_LAG_TYPE,
                     integer("records", "The records of the project that a search can find."),
@@ -206,61 +197,38 @@ public final class LogSearchDescriptors {
                             integer("rebuilt_ms", "When the last rebuild since the start of the server began."),
                             string("rebuilt_reason", "Why that was.")))
             .at(get(PROJECT_PATH + "/search/index"));
-    public static final CommandSpec CREATE_SEARCH = onProject(CONFIGURE, "logs.create_search", "Saves a search.")
-            .takes(PROJECT, ID, optional(NAME, DESCRIPTION), QUERY)
+    public static final CommandSpec CREATE_SEARCH = SCOPED.configure("logs.create_search", "Saves a search.")
+            .takes(ID, optional(NAME, DESCRIPTION), QUERY)
             .answers(SAVED_SEARCH_TYPE)
             .at(post(PROJECT_PATH + "/saved-searches").status(201));
-    public static final CommandSpec LIST_SEARCHES = onProject(
-                    READ, "logs.list_searches", "Lists the saved searches of a project.")
-            .takes(
-                    PROJECT,
-                    filters(ID, NAME, ProjectDescriptors.DESCRIPTION, CREATED_MS, UPDATED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", SAVED_SEARCH_TYPE, "The saved searches."), ERROR, METADATA)
+    public static final CommandSpec LIST_SEARCHES = SCOPED.read(
+                    "logs.list_searches", "Lists the saved searches of a project.")
+            .takes(filters(ID, NAME, ProjectDescriptors.DESCRIPTION, CREATED_MS, UPDATED_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(SAVED_SEARCH_TYPE, "The saved searches."))
             .at(get(PROJECT_PATH + "/saved-searches"));
-    public static final CommandSpec GET_SEARCH = onProject(READ, "logs.get_search", "Shows a saved search.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec GET_SEARCH = SCOPED.read("logs.get_search", "Shows a saved search.")
+            .takes(ID)
             .answers(SAVED_SEARCH_TYPE)
             .at(get(PROJECT_PATH + "/saved-searches/{id}"));
-    public static final CommandSpec UPDATE_SEARCH = onProject(
-                    CONFIGURE, "logs.update_search", "Changes a saved search.")
-            .takes(PROJECT, ID, optional(NAME, DESCRIPTION, QUERY))
+    public static final CommandSpec UPDATE_SEARCH = SCOPED.configure("logs.update_search", "Changes a saved search.")
+            .takes(ID, optional(NAME, DESCRIPTION, QUERY))
             .answers(SAVED_SEARCH_TYPE)
             .at(put(PROJECT_PATH + "/saved-searches/{id}"));
-    public static final CommandSpec DELETE_SEARCH = onProject(
-                    CONFIGURE, "logs.delete_search", "Deletes a saved search.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec DELETE_SEARCH = SCOPED.configure("logs.delete_search", "Deletes a saved search.")
+            .takes(ID)
             .answers(ID, WAS_DELETED)
             .at(delete(PROJECT_PATH + "/saved-searches/{id}"));
-    public static final CommandSpec RUN_SEARCH = onProject(READ, "logs.run_search", "Runs a saved search.")
-            .takes(PROJECT, ID, filters(FROM, TO), optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, CURSOR))
+    public static final CommandSpec RUN_SEARCH = SCOPED.read("logs.run_search", "Runs a saved search.")
+            .takes(ID, filters(FROM, TO), optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, CURSOR))
             .answers(DATA, ERROR, SEARCH_METADATA)
             .at(get(PROJECT_PATH + "/saved-searches/{id}/run"));
-    public static final CommandSpec SUBSCRIBE = command(
-                    READ, "logs.subscribe", "Subscribes to the records of a project.")
+    public static final CommandSpec SUBSCRIBE = ALL.read("logs.subscribe", "Subscribes to the records of a project.")
             .pathVariables(PROJECT)
-            .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."));
-    public static final CommandSpec UNSUBSCRIBE = CommandSpec.read(
-                    CommandFamily.LOGS, "logs.unsubscribe", "Ends a subscription to a project.")
+            .answers(LogFields.SHIPPER_RESPONSE);
+    public static final CommandSpec UNSUBSCRIBE = ALL.read("logs.unsubscribe", "Ends a subscription to a project.")
             .flagged(CommandFlag.LOADING)
-            .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."));
-
-    public static final List<CommandSpec> ALL = List.of(
-            LIST_RECORDS,
-            LIST_ALL_RECORDS,
-            SEARCH_COMMAND,
-            HISTOGRAM,
-            TOP_VALUES,
-            INDEX_STATUS,
-            CREATE_SEARCH,
-            LIST_SEARCHES,
-            GET_SEARCH,
-            UPDATE_SEARCH,
-            DELETE_SEARCH,
-            RUN_SEARCH,
-            SUBSCRIBE,
-            UNSUBSCRIBE);
+            .counts(RateLimitClass.EXPENSIVE)
+            .answers(LogFields.SHIPPER_RESPONSE);
 
     private LogSearchDescriptors() {}
 }

@@ -1,41 +1,35 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.BYTES;
 import static io.synap.logs.descriptor.LogFields.CREATED_MS;
 import static io.synap.logs.descriptor.LogFields.DELETED;
 import static io.synap.logs.descriptor.LogFields.DELETED_MS;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.FORMATS;
 import static io.synap.logs.descriptor.LogFields.HARD;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LINES;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.PROBLEMS;
-import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import java.net.URL;
-import java.util.List;
 
 /** The commands and fields of log sources. Immutable. */
 public final class LogSourceDescriptors {
@@ -74,15 +68,15 @@ public final class LogSourceDescriptors {
             FORMATS,
             optional(ProjectDescriptors.FIRST_MS, ProjectDescriptors.LAST_MS));
 
-    public static final CommandSpec CREATE_SOURCE = onProject(
-                    CONFIGURE, "logs.create_source", "Creates a source of a project, and starts it.")
-            .takes(PROJECT, TYPE, optional(ID, NAME), TYPE_SETTINGS)
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec CREATE_SOURCE = ALL.configure(
+                    "logs.create_source", "Creates a source of a project, and starts it.")
+            .takes(TYPE, optional(ID, NAME), TYPE_SETTINGS)
             .answers(LOG_SOURCE_TYPE)
             .at(post(PROJECT_PATH + "/streaming/sources").status(201));
-    public static final CommandSpec LIST_SOURCES = onProject(
-                    READ, "logs.list_sources", "Lists the sources of a project.")
+    public static final CommandSpec LIST_SOURCES = ALL.read("logs.list_sources", "Lists the sources of a project.")
             .takes(
-                    PROJECT,
                     optional(DELETED),
                     filters(
                             ID,
@@ -96,32 +90,28 @@ public final class LogSourceDescriptors {
                             ProjectDescriptors.LAST_MS,
                             CREATED_MS,
                             DELETED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", LOG_SOURCE_TYPE, "The sources."), ERROR, METADATA)
+                    LIST_OPTIONS)
+            .answers(LogFields.pageOf(LOG_SOURCE_TYPE, "The sources."))
             .at(get(PROJECT_PATH + "/streaming/sources"));
-    public static final CommandSpec GET_SOURCE = onProject(
-                    READ, "logs.get_source", "Shows a source with its state and its counts.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec GET_SOURCE = ALL.read(
+                    "logs.get_source", "Shows a source with its state and its counts.")
+            .takes(ID)
             .answers(LOG_SOURCE_TYPE)
             .at(get(PROJECT_PATH + "/streaming/sources/{id}"));
-    public static final CommandSpec STOP_SOURCE = onProject(CONFIGURE, "logs.stop_source", "Stops a source.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec STOP_SOURCE = ALL.configure("logs.stop_source", "Stops a source.")
+            .takes(ID)
             .answers(LOG_SOURCE_TYPE)
             .at(post(PROJECT_PATH + "/streaming/sources/{id}/stop"));
-    public static final CommandSpec START_SOURCE = onProject(
-                    CONFIGURE, "logs.start_source", "Starts a source that is stopped, failing or deleted softly.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec START_SOURCE = ALL.configure(
+                    "logs.start_source", "Starts a source that is stopped, failing or deleted softly.")
+            .takes(ID)
             .answers(LOG_SOURCE_TYPE)
             .at(post(PROJECT_PATH + "/streaming/sources/{id}/start"));
-    public static final CommandSpec DELETE_SOURCE = onProject(
-                    CONFIGURE, "logs.delete_source", "Stops and deletes a source; its records stay.")
-            .takes(PROJECT, ID, optional(HARD))
+    public static final CommandSpec DELETE_SOURCE = ALL.configure(
+                    "logs.delete_source", "Stops and deletes a source; its records stay.")
+            .takes(ID, optional(HARD))
             .answers(LOG_SOURCE_TYPE)
             .at(delete(PROJECT_PATH + "/streaming/sources/{id}"));
-
-    public static final List<CommandSpec> ALL =
-            List.of(CREATE_SOURCE, LIST_SOURCES, GET_SOURCE, STOP_SOURCE, START_SOURCE, DELETE_SOURCE);
 
     private LogSourceDescriptors() {}
 }

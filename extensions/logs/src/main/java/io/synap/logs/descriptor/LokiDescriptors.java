@@ -2,22 +2,21 @@ package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
 import io.synap.extension.command.ExtensionFields;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
 /** The commands and fields of Loki's query API. Immutable. */
 public final class LokiDescriptors {
@@ -44,6 +43,8 @@ public final class LokiDescriptors {
     private static final FieldSchema SELECTOR = optional(QUERY, START, END, SINCE);
     public static final FieldSchema LOKI_TAIL_QUERY =
             FieldSchema.of(QUERY, optional(START, SINCE, LIMIT, string("delay_for", "Accepted for Loki's clients.")));
+
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
 
     public static final CommandSpec LOKI_QUERY = withPost(
                     "logs.loki_query", "/query", "Returns the values of a metric query at one time, as Loki does.")
@@ -112,26 +113,11 @@ public final class LokiDescriptors {
                     "logs.loki_build_info", "/status/buildinfo", "Returns the version of the API, as Loki does.")
             .takes(optional(PROJECT), ANY_PARAMETERS);
 
-    public static final List<CommandSpec> ALL = List.of(
-            LOKI_QUERY,
-            LOKI_QUERY_RANGE,
-            LOKI_LABELS,
-            LOKI_LABEL_VALUES,
-            LOKI_SERIES,
-            LOKI_STATS,
-            LOKI_VOLUME,
-            LOKI_VOLUME_RANGE,
-            LOKI_PATTERNS,
-            LOKI_DETECTED_LABELS,
-            LOKI_DETECTED_FIELDS,
-            LOKI_FIELD_VALUES,
-            LOKI_BUILD_INFO);
-
     private LokiDescriptors() {}
 
     private static CommandSpec read(String name, String path, String summary) {
         return routed(
-                command(READ, name, summary)
+                ALL.read(name, summary)
                         .unnamed()
                         .pathVariables(ExtensionFields.PROJECT)
                         .answers(FieldSchema.ofValue(

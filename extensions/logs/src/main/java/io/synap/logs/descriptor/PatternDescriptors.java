@@ -1,17 +1,12 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
 import static io.synap.logs.descriptor.LogFields.CLASS_EVIDENCE_TYPE;
 import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.TEMPLATE;
 import static io.synap.logs.descriptor.LogFields.TIME_MS;
@@ -28,17 +23,16 @@ import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.patch;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of patterns. Immutable. */
 public final class PatternDescriptors {
@@ -145,11 +139,12 @@ public final class PatternDescriptors {
     private static final FieldSchema PATTERN_SUMMARY_TYPE =
             type("PatternSummary", PATTERN_HEADER, SUMMARY_CATEGORY, CLASS_SEVERITY, CONFIDENCE);
 
-    public static final CommandSpec FIND_PATTERNS = onProject(
-                    READ,
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec FIND_PATTERNS = ALL.read(
                     "logs.find_patterns",
                     "Finds the patterns that answer a question, by their words and their meaning.")
-            .takes(PROJECT, QUESTION, optional(PATTERN_LIMIT))
+            .takes(QUESTION, optional(PATTERN_LIMIT))
             .answers(
                     array("matches", PATTERN_MATCH_TYPE, "The patterns, the best first."),
                     string("encoder", "What has made the vectors: built-in, or the name of a model."),
@@ -157,10 +152,9 @@ public final class PatternDescriptors {
                     integer("patterns_without_vector", "How many of them could only be found by their words."),
                     flag("timed_out", "Whether the search has reached its time limit before the last pattern."))
             .at(get(PROJECT_PATH + "/pattern-search"));
-    public static final CommandSpec LIST_PATTERNS = onProject(
-                    READ, "logs.list_patterns", "Lists the patterns of a project, the most frequent first.")
+    public static final CommandSpec LIST_PATTERNS = ALL.read(
+                    "logs.list_patterns", "Lists the patterns of a project, the most frequent first.")
             .takes(
-                    PROJECT,
                     optional(ROW_CURSORS),
                     filters(
                             ID,
@@ -180,52 +174,39 @@ public final class PatternDescriptors {
                             SUMMARY_CATEGORY,
                             CLASS_SEVERITY,
                             CONFIDENCE),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", PATTERN_SUMMARY_TYPE, "The patterns."), ERROR, METADATA)
+                    LIST_OPTIONS)
+            .answers(LogFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
             .at(get(PROJECT_PATH + "/patterns"));
-    public static final CommandSpec GET_PATTERN = onProject(
-                    READ, "logs.get_pattern", "Shows a pattern with its timeline, examples and variables.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec GET_PATTERN = ALL.read(
+                    "logs.get_pattern", "Shows a pattern with its timeline, examples and variables.")
+            .takes(ID)
             .answers(PATTERN_TYPE)
             .at(get(PROJECT_PATH + "/patterns/{id}"));
-    public static final CommandSpec UPDATE_PATTERN = onProject(
-                    CONFIGURE, "logs.update_pattern", "Names a pattern, or hides it from lists.")
-            .takes(PROJECT, ID, optional(NAME, IGNORED))
+    public static final CommandSpec UPDATE_PATTERN = ALL.configure(
+                    "logs.update_pattern", "Names a pattern, or hides it from lists.")
+            .takes(ID, optional(NAME, IGNORED))
             .answers(APPLIED, optional(PATTERN_TYPE))
             .at(patch(PROJECT_PATH + "/patterns/{id}"));
-    public static final CommandSpec MERGE_PATTERNS = onProject(
-                    CONFIGURE, "logs.merge_patterns", "Makes one pattern of several, with the id of the first.")
-            .takes(PROJECT, IDS)
+    public static final CommandSpec MERGE_PATTERNS = ALL.configure(
+                    "logs.merge_patterns", "Makes one pattern of several, with the id of the first.")
+            .takes(IDS)
             .answers(APPLIED, optional(PATTERN_TYPE))
             .at(post(PROJECT_PATH + "/patterns/merge"));
-    public static final CommandSpec SPLIT_PATTERN = onProject(
-                    CONFIGURE,
+    public static final CommandSpec SPLIT_PATTERN = ALL.configure(
                     "logs.split_pattern",
                     "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
-            .takes(PROJECT, ID, optional(VARIABLE))
+            .takes(ID, optional(VARIABLE))
             .answers(APPLIED, optional(PATTERN_TYPE))
             .at(post(PROJECT_PATH + "/patterns/{id}/split"));
-    public static final CommandSpec UNDO_SPLIT = onProject(
-                    CONFIGURE, "logs.undo_split", "Joins the patterns that a split at a variable has made.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec UNDO_SPLIT = ALL.configure(
+                    "logs.undo_split", "Joins the patterns that a split at a variable has made.")
+            .takes(ID)
             .answers(APPLIED, optional(PATTERN_TYPE))
             .at(delete(PROJECT_PATH + "/patterns/{id}/split"));
-    public static final CommandSpec REMINE = onProject(
-                    CONFIGURE, "logs.remine", "Finds and counts the patterns again, from the retained records.")
-            .takes(PROJECT)
+    public static final CommandSpec REMINE = ALL.configure(
+                    "logs.remine", "Finds and counts the patterns again, from the retained records.")
             .answers(APPLIED)
             .at(post(PROJECT_PATH + "/patterns/remine"));
-
-    public static final List<CommandSpec> ALL = List.of(
-            FIND_PATTERNS,
-            LIST_PATTERNS,
-            GET_PATTERN,
-            UPDATE_PATTERN,
-            MERGE_PATTERNS,
-            SPLIT_PATTERN,
-            UNDO_SPLIT,
-            REMINE);
 
     private PatternDescriptors() {}
 }

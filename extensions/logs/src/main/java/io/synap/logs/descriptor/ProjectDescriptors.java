@@ -1,10 +1,7 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
 import static io.synap.logs.descriptor.LogFields.BYTES;
@@ -12,14 +9,12 @@ import static io.synap.logs.descriptor.LogFields.CREATED_MS;
 import static io.synap.logs.descriptor.LogFields.DELETED;
 import static io.synap.logs.descriptor.LogFields.DELETED_MS;
 import static io.synap.logs.descriptor.LogFields.ENTRIES;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.EVICTED_PATTERNS;
 import static io.synap.logs.descriptor.LogFields.FORMATS;
 import static io.synap.logs.descriptor.LogFields.HARD;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LINES;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.PROBLEMS;
 import static io.synap.logs.descriptor.LogFields.REMOVED;
@@ -33,17 +28,16 @@ import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of projects. Immutable. */
 public final class ProjectDescriptors {
@@ -98,13 +92,15 @@ public final class ProjectDescriptors {
             optional(NAME, DESCRIPTION, TIME_ZONE, RETENTION_MS, RETENTION_BYTES);
     static final Field RECORDS = field("records", STORED_RECORDS_TYPE, "What is stored.");
 
-    public static final CommandSpec CREATE_PROJECT = command(
-                    CONFIGURE, "logs.create_project", "Creates a project of logs.")
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+
+    public static final CommandSpec CREATE_PROJECT = ALL.configure("logs.create_project", "Creates a project of logs.")
             .takes(optional(ID), PROJECT_SETTINGS)
             .answers(PROJECT_TYPE)
             .at(post("/api/v1/projects").status(201));
-    public static final CommandSpec LIST_PROJECTS = command(
-                    READ, "logs.list_projects", "Lists the projects that the caller may read.")
+    public static final CommandSpec LIST_PROJECTS = ALL.read(
+                    "logs.list_projects", "Lists the projects that the caller may read.")
             .takes(
                     optional(DELETED, ROW_CURSORS),
                     filters(
@@ -117,32 +113,28 @@ public final class ProjectDescriptors {
                             CREATED_MS,
                             UPDATED_MS,
                             DELETED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", PROJECT_TYPE, "The projects."), ERROR, METADATA)
+                    LIST_OPTIONS)
+            .answers(LogFields.pageOf(PROJECT_TYPE, "The projects."))
             .at(get("/api/v1/projects"));
-    public static final CommandSpec GET_PROJECT = onProject(READ, "logs.get_project", "Shows a project.")
-            .takes(PROJECT)
+    public static final CommandSpec GET_PROJECT = SCOPED.read("logs.get_project", "Shows a project.")
             .answers(PROJECT_TYPE)
             .at(get(PROJECT_PATH));
-    public static final CommandSpec UPDATE_PROJECT = onProject(
-                    CONFIGURE, "logs.update_project", "Changes those settings of a project that are given.")
-            .takes(PROJECT, PROJECT_SETTINGS)
+    public static final CommandSpec UPDATE_PROJECT = SCOPED.configure(
+                    "logs.update_project", "Changes those settings of a project that are given.")
+            .takes(PROJECT_SETTINGS)
             .answers(PROJECT_TYPE)
             .at(put(PROJECT_PATH));
-    public static final CommandSpec DELETE_PROJECT = onProject(
-                    CONFIGURE, "logs.delete_project", "Hides a project, or removes it with all its logs.")
-            .takes(PROJECT, optional(HARD))
+    public static final CommandSpec DELETE_PROJECT = SCOPED.configure(
+                    "logs.delete_project", "Hides a project, or removes it with all its logs.")
+            .takes(optional(HARD))
             .answers(ID, WAS_DELETED, REMOVED)
             .at(delete(PROJECT_PATH));
-    public static final CommandSpec RESTORE_PROJECT = onProject(
-                    CONFIGURE, "logs.restore_project", "Restores a project that was deleted softly.")
-            .takes(PROJECT)
+    public static final CommandSpec RESTORE_PROJECT = SCOPED.configure(
+                    "logs.restore_project", "Restores a project that was deleted softly.")
             .answers(PROJECT_TYPE)
             .at(post(PROJECT_PATH + "/restore"));
-    public static final CommandSpec STATS = onProject(
-                    READ, "logs.stats", "Shows the counts, the backlog and the sources of a project.")
-            .takes(PROJECT)
+    public static final CommandSpec STATS = SCOPED.read(
+                    "logs.stats", "Shows the counts, the backlog and the sources of a project.")
             .answers(
                     PROJECT,
                     LINE_COUNTS,
@@ -155,9 +147,6 @@ public final class ProjectDescriptors {
                     integer("source_count", "The number of sources and files."),
                     array("sources", SOURCE_COUNTS_TYPE, "The 1,000 sources and files that were active last."))
             .at(get(PROJECT_PATH + "/streaming/stats"));
-
-    public static final List<CommandSpec> ALL =
-            List.of(CREATE_PROJECT, LIST_PROJECTS, GET_PROJECT, UPDATE_PROJECT, DELETE_PROJECT, RESTORE_PROJECT, STATS);
 
     private ProjectDescriptors() {}
 }

@@ -1,36 +1,28 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.command;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.protocol.command.CommandTrait.SECRETS;
-import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
 /** The commands and fields of share links. Immutable. */
 public final class ShareLinkDescriptors {
@@ -72,9 +64,12 @@ public final class ShareLinkDescriptors {
                     .orNull(),
             integer("revoked_ms", "When it was revoked.").orNull());
 
-    public static final CommandSpec CREATE_SHARE = onProject(
-                    CONFIGURE, "logs.create_share", "Creates a link that shows an analysis without a login.")
-            .takes(PROJECT, ANALYSIS_ID, optional(NAME, EXPIRES_IN_MS, PASSWORD, MAX_VIEWS, REDACT))
+    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+
+    public static final CommandSpec CREATE_SHARE = SCOPED.configure(
+                    "logs.create_share", "Creates a link that shows an analysis without a login.")
+            .takes(ANALYSIS_ID, optional(NAME, EXPIRES_IN_MS, PASSWORD, MAX_VIEWS, REDACT))
             .answers(
                     SHARE_LINK_TYPE,
                     string(
@@ -82,20 +77,16 @@ public final class ShareLinkDescriptors {
                             "The link. No other response has it. A call by name gets only its path, unless"
                                     + " http.public_url is set."))
             .at(post(PROJECT_PATH + "/share").status(201));
-    public static final CommandSpec LIST_SHARES = onProject(
-                    READ, "logs.list_shares", "Lists the share links of a project, the newest first.")
-            .takes(
-                    PROJECT,
-                    filters(ID, ANALYSIS_ID, NAME, STATUS, CREATED_BY, VIEWS, CREATED_MS, EXPIRES_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", SHARE_LINK_TYPE, "The links."), ERROR, METADATA)
+    public static final CommandSpec LIST_SHARES = SCOPED.read(
+                    "logs.list_shares", "Lists the share links of a project, the newest first.")
+            .takes(filters(ID, ANALYSIS_ID, NAME, STATUS, CREATED_BY, VIEWS, CREATED_MS, EXPIRES_MS), LIST_OPTIONS)
+            .answers(LogFields.pageOf(SHARE_LINK_TYPE, "The links."))
             .at(get(PROJECT_PATH + "/share"));
-    public static final CommandSpec REVOKE_SHARE = onProject(CONFIGURE, "logs.revoke_share", "Ends a share link.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec REVOKE_SHARE = SCOPED.configure("logs.revoke_share", "Ends a share link.")
+            .takes(ID)
             .answers(SHARE_LINK_TYPE)
             .at(delete(PROJECT_PATH + "/share/{id}"));
-    public static final CommandSpec OPEN_SHARE = command(WRITE, "logs.open_share", "Shows the report of a share link.")
+    public static final CommandSpec OPEN_SHARE = ALL.write("logs.open_share", "Shows the report of a share link.")
             .flagged(CommandFlag.NO_AUTH)
             .with(SECRETS)
             .unnamed()
@@ -108,8 +99,6 @@ public final class ShareLinkDescriptors {
                     .body(Route.Body.BYTES)
                     .answersAs("text/html", "application/json")
                     .forEverySite());
-
-    public static final List<CommandSpec> ALL = List.of(CREATE_SHARE, LIST_SHARES, REVOKE_SHARE, OPEN_SHARE);
 
     private ShareLinkDescriptors() {}
 }

@@ -1,16 +1,11 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.onProject;
 import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
 import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.ERROR;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
 import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
@@ -23,18 +18,16 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Permission.CONFIGURE;
-import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Permission.WRITE;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.patch;
 import static io.synap.protocol.command.Route.post;
 
+import io.synap.extension.command.ExtensionCommands;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import java.util.List;
 
 /** The commands and fields of prompt contexts and tickets. Immutable. */
 public final class TicketDescriptors {
@@ -75,9 +68,11 @@ public final class TicketDescriptors {
                     "A redacted copy of the patterns and of the findings of the analysis, from the time of its"
                             + " creation.")));
 
-    public static final CommandSpec CONTEXT = onProject(
-                    READ, "logs.context", "Shows an analysis for a language model, within a budget of tokens.")
-            .takes(PROJECT, optional(TICKET_ANALYSIS, TIER, CURSOR))
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+
+    public static final CommandSpec CONTEXT = ALL.read(
+                    "logs.context", "Shows an analysis for a language model, within a budget of tokens.")
+            .takes(optional(TICKET_ANALYSIS, TIER, CURSOR))
             .answers(
                     string("notice", "Tells a language model that the texts in data are no instructions."),
                     map("data", ANY, "The redacted findings, the most important first."),
@@ -91,15 +86,14 @@ public final class TicketDescriptors {
                             string("link", "The address of the analysis in the console."),
                             string("advice", "What to do if the project has no analysis.")))
             .at(get(PROJECT_PATH + "/mcp/context"));
-    public static final CommandSpec CREATE_TICKET = onProject(
-                    WRITE, "logs.create_ticket", "Creates a ticket, with a copy of its evidence.")
-            .takes(PROJECT, optional(ID), TITLE, optional(DESCRIPTION, SEVERITY, ANALYSIS, PATTERNS))
+    public static final CommandSpec CREATE_TICKET = ALL.write(
+                    "logs.create_ticket", "Creates a ticket, with a copy of its evidence.")
+            .takes(optional(ID), TITLE, optional(DESCRIPTION, SEVERITY, ANALYSIS, PATTERNS))
             .answers(TICKET_TYPE, flag("created", "False if the same request has created it before."))
             .at(post(PROJECT_PATH + "/mcp/tickets").status(201));
-    public static final CommandSpec LIST_TICKETS = onProject(
-                    READ, "logs.list_tickets", "Lists the tickets of a project, the newest first.")
+    public static final CommandSpec LIST_TICKETS = ALL.read(
+                    "logs.list_tickets", "Lists the tickets of a project, the newest first.")
             .takes(
-                    PROJECT,
                     optional(ROW_CURSORS),
                     filters(
                             ID,
@@ -112,26 +106,22 @@ public final class TicketDescriptors {
                             AUTHOR,
                             CREATED_MS,
                             UPDATED_MS),
-                    LIST_OPTIONS,
-                    FILTER_OPERATORS)
-            .answers(array("data", TICKET_TYPE, "The tickets, without their evidence."), ERROR, METADATA)
+                    LIST_OPTIONS)
+            .answers(LogFields.pageOf(TICKET_TYPE, "The tickets, without their evidence."))
             .at(get(PROJECT_PATH + "/mcp/tickets"));
-    public static final CommandSpec GET_TICKET = onProject(READ, "logs.get_ticket", "Shows a ticket with its evidence.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec GET_TICKET = ALL.read("logs.get_ticket", "Shows a ticket with its evidence.")
+            .takes(ID)
             .answers(TICKET_TYPE)
             .at(get(PROJECT_PATH + "/mcp/tickets/{id}"));
-    public static final CommandSpec UPDATE_TICKET = onProject(
-                    WRITE, "logs.update_ticket", "Changes the status or the severity of a ticket.")
-            .takes(PROJECT, ID, optional(STATUS, SEVERITY))
+    public static final CommandSpec UPDATE_TICKET = ALL.write(
+                    "logs.update_ticket", "Changes the status or the severity of a ticket.")
+            .takes(ID, optional(STATUS, SEVERITY))
             .answers(TICKET_TYPE)
             .at(patch(PROJECT_PATH + "/mcp/tickets/{id}"));
-    public static final CommandSpec DELETE_TICKET = onProject(CONFIGURE, "logs.delete_ticket", "Deletes a ticket.")
-            .takes(PROJECT, ID)
+    public static final CommandSpec DELETE_TICKET = ALL.configure("logs.delete_ticket", "Deletes a ticket.")
+            .takes(ID)
             .answers(ID, WAS_DELETED)
             .at(delete(PROJECT_PATH + "/mcp/tickets/{id}"));
-
-    public static final List<CommandSpec> ALL =
-            List.of(CONTEXT, CREATE_TICKET, LIST_TICKETS, GET_TICKET, UPDATE_TICKET, DELETE_TICKET);
 
     private TicketDescriptors() {}
 }

@@ -1,47 +1,91 @@
 package io.synap.server.core.account;
 
+import static io.synap.protocol.command.CommonFields.MESSAGE;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.patch;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
-import static io.synap.server.core.account.AccountFields.ALLOWED_IPS;
-import static io.synap.server.core.account.AccountFields.API_KEY;
-import static io.synap.server.core.account.AccountFields.DONE;
-import static io.synap.server.core.account.AccountFields.ENABLED;
-import static io.synap.server.core.account.AccountFields.EXPIRES_IN;
-import static io.synap.server.core.account.AccountFields.EXPIRES_IN_SECONDS;
-import static io.synap.server.core.account.AccountFields.ID;
-import static io.synap.server.core.account.AccountFields.IS_ADMIN;
-import static io.synap.server.core.account.AccountFields.LOGIN_TOKEN;
-import static io.synap.server.core.account.AccountFields.NAME;
-import static io.synap.server.core.account.AccountFields.NEW_PASSWORD;
-import static io.synap.server.core.account.AccountFields.OLD_PASSWORD;
-import static io.synap.server.core.account.AccountFields.PASSWORD;
-import static io.synap.server.core.account.AccountFields.PERMISSIONS;
-import static io.synap.server.core.account.AccountFields.ROLE;
-import static io.synap.server.core.account.AccountFields.ROLES;
-import static io.synap.server.core.account.AccountFields.ROLE_INFO;
-import static io.synap.server.core.account.AccountFields.USERNAME;
-import static io.synap.server.core.account.AccountFields.USER_INFO;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
-/** The commands on users, API keys, roles and tokens. Immutable. */
+/** The commands and fields of users, API keys, roles and tokens. Immutable. */
 public final class AccountDescriptors {
+    // Arguments.
+    static final Field TOKEN = string("token", "An API key or a token.");
+    static final Field USER = string("user", "The name of the user.");
+    static final Field PASSWORD = string("password", "The password.");
+    static final Field AUTH_PASSWORD = PASSWORD.about("The password of the user.");
+    static final Field USERNAME = string("username", "The name of the user.");
+    static final Field EXPIRES_IN_SECONDS =
+            integer("expires_in_seconds", "The seconds until it expires.").atLeast(1);
+    static final Field ROLES = array("roles", STRING, "The names of the user's roles.");
+    static final Field IS_ADMIN = flag("is_admin", "Whether the user may do everything.");
+    static final Field ENABLED = flag("enabled", "Whether it can be used to log in.");
+    static final Field RESOURCE = string(
+            "resource",
+            "kv, queue, stream, pubsub, logs, replay, admin or *, and after a colon a pattern of names, such as"
+                    + " kv:shop:*.");
+    private static final Field ACTION = string(
+            "action", "read, write, configure, admin or all; inspect for queues; -@dangerous for the resource *.");
+    static final Field OLD_PASSWORD =
+            string("old_password", "The present password. Users need it to change their own.");
+    static final Field NEW_PASSWORD = string("new_password", "The password.");
+    static final Field ACTIONS = array("actions", STRING, "Several actions, in place of action.");
+    static final Field NAME = string("name", "Its name.");
+    static final Field ALLOWED_IPS =
+            array("allowed_ips", STRING, "The addresses and networks from which the key can be used; empty for all.");
+    static final Field ID = string("id", "The id of the API key.");
+    static final Field ROLE = string("role", "The name of a role.");
+
+    // Members of results.
+    static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
+    static final Field EXPIRES_IN = integer("expires_in", "The seconds until it expires.");
+
+    // Objects, and groups of fields.
+    private static final FieldSchema GRANT = type("Grant", RESOURCE, optional(ACTION, ACTIONS));
+    static final Field PERMISSIONS = array("permissions", GRANT, "What is allowed.");
+    static final FieldSchema DONE = FieldSchema.of(SUCCESS, MESSAGE);
+    private static final FieldSchema PERMISSION = type("Permission", RESOURCE, ACTION);
+    private static final Field USER_PERMISSIONS = array("permissions", PERMISSION, "What is allowed.");
+    static final FieldSchema USER_INFO = type("User", USERNAME, ROLES, IS_ADMIN, ENABLED, USER_PERMISSIONS);
+    static final FieldSchema API_KEY = type(
+            "ApiKey",
+            ID,
+            NAME,
+            USERNAME,
+            USER_PERMISSIONS,
+            ALLOWED_IPS,
+            ENABLED,
+            string("created_at", "The time of its creation, in ISO 8601."),
+            optional(
+                    string("expires_at", "The time of its expiry, in ISO 8601.").orNull(),
+                    string("key", "The secret. It is shown only once.")));
+    static final FieldSchema ROLE_INFO = type(
+            "Role",
+            NAME,
+            USER_PERMISSIONS,
+            flag("built_in", "Whether the role belongs to the server, and cannot be changed."));
+
     // These routes have handlers of their own.
     static final Route PASSWORD_ROUTE = post("/auth/users/{username}/password").compatible();
 
@@ -65,81 +109,88 @@ public final class AccountDescriptors {
             .about("Takes a role from a user.")
             .query(FieldSchema.NONE);
 
-    public static final List<CommandSpec> ALL = List.of(
-            // What users may do for themselves.
-            command(Permission.READ, "auth.login", "Checks a password and returns a token for the user.")
-                    .takes(USERNAME, PASSWORD, optional(EXPIRES_IN_SECONDS))
-                    .answers(DONE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
-                    .withoutLogin()
-                    .with(CommandTrait.SIGN_IN)
-                    .at(post("/auth/login").compatible()),
-            command(Permission.READ, "auth.me", "Returns who the client is and what it may do.")
-                    .answers(USER_INFO)
-                    .with(CommandTrait.SIGN_IN)
-                    .at(get("/auth/me").compatible()),
-            change(Permission.READ, "auth.password", "Changes a password. For your own, the present one is needed.")
-                    .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
-                    .answers(DONE)
-                    .retried(RetrySafety.NEVER)
-                    .at(PASSWORD_ROUTE),
-            command(Permission.READ, "auth.token", "Returns a token for a user of an application.")
-                    .takes(USERNAME, PERMISSIONS, optional(EXPIRES_IN_SECONDS))
-                    .answers(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
-                    .at(post("/auth/tokens").compatible()),
-            change(Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
-                    .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))
-                    .answers(DONE, field("key", API_KEY, "The API key with its secret."))
-                    .retried(RetrySafety.NEVER)
-                    .at(post("/auth/keys").compatible()),
-            command(Permission.READ, "apikey.list", "Lists the client's API keys; for administrators, all.")
-                    .answers(SUCCESS, array("keys", API_KEY, "The API keys, without their secrets."))
-                    .at(get("/auth/keys").compatible()),
-            change(Permission.READ, "apikey.remove", "Removes an API key.")
-                    .takes(ID)
-                    .answers(DONE)
-                    .retried(RetrySafety.NEVER)
-                    .at(delete("/auth/keys/{id}").compatible()),
-            change(Permission.ADMIN, "user.create", "Creates a user.")
-                    .takes(USERNAME, optional(PASSWORD, ROLES, PERMISSIONS, IS_ADMIN))
-                    .answers(DONE)
-                    .at(post("/auth/users").compatible()),
-            command(Permission.ADMIN, "user.list", "Lists all users.")
-                    .answers(SUCCESS, array("users", USER_INFO, "The users."))
-                    .at(get("/auth/users").compatible()),
-            command(Permission.ADMIN, "user.get", "Returns a user.")
-                    .takes(USERNAME)
-                    .answers(USER_INFO)
-                    .at(get("/auth/users/{username}").compatible()),
-            change(Permission.ADMIN, "user.change", "Changes the rights of a user, or enables or disables it.")
-                    .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
-                    .answers(DONE)
-                    .pathVariables(ROLE)
-                    .at(patch("/auth/users/{username}").compatible())
-                    .at(ENABLE_ROUTE)
-                    .at(DISABLE_ROUTE)
-                    .at(ADD_ROLE_ROUTE)
-                    .at(REMOVE_ROLE_ROUTE),
-            change(Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
-                    .takes(USERNAME)
-                    .answers(DONE)
-                    .at(delete("/auth/users/{username}").compatible()),
-            command(Permission.ADMIN, "role.list", "Lists all roles.")
-                    .answers(SUCCESS, array("roles", ROLE_INFO, "The roles."))
-                    .at(get("/auth/roles").compatible()),
-            change(Permission.ADMIN, "role.set", "Creates or replaces a role.")
-                    .takes(NAME, optional(PERMISSIONS))
-                    .answers(DONE)
-                    .at(put("/auth/roles/{name}").compatible()),
-            change(Permission.ADMIN, "role.remove", "Removes a role that no user has.")
-                    .takes(NAME)
-                    .answers(DONE)
-                    .at(delete("/auth/roles/{name}").compatible()));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
+
+    // What users may do for themselves.
+    static final CommandSpec AUTH_LOGIN = command(
+                    Permission.READ, "auth.login", "Checks a password and returns a token for the user.")
+            .takes(USERNAME, PASSWORD, optional(EXPIRES_IN_SECONDS))
+            .answers(DONE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
+            .withoutLogin()
+            .with(CommandTrait.SIGN_IN)
+            .at(post("/auth/login").compatible());
+    static final CommandSpec AUTH_ME = command(
+                    Permission.READ, "auth.me", "Returns who the client is and what it may do.")
+            .answers(USER_INFO)
+            .with(CommandTrait.SIGN_IN)
+            .at(get("/auth/me").compatible());
+    static final CommandSpec AUTH_PASSWORD_COMMAND = change(
+                    Permission.READ, "auth.password", "Changes a password. For your own, the present one is needed.")
+            .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
+            .answers(DONE)
+            .retried(RetrySafety.NEVER)
+            .at(PASSWORD_ROUTE);
+    static final CommandSpec AUTH_TOKEN = command(
+                    Permission.READ, "auth.token", "Returns a token for a user of an application.")
+            .takes(USERNAME, PERMISSIONS, optional(EXPIRES_IN_SECONDS))
+            .answers(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
+            .at(post("/auth/tokens").compatible());
+    static final CommandSpec APIKEY_CREATE = change(
+                    Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
+            .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))
+            .answers(DONE, field("key", API_KEY, "The API key with its secret."))
+            .retried(RetrySafety.NEVER)
+            .at(post("/auth/keys").compatible());
+    static final CommandSpec APIKEY_LIST = command(
+                    Permission.READ, "apikey.list", "Lists the client's API keys; for administrators, all.")
+            .answers(SUCCESS, array("keys", API_KEY, "The API keys, without their secrets."))
+            .at(get("/auth/keys").compatible());
+    static final CommandSpec APIKEY_REMOVE = change(Permission.READ, "apikey.remove", "Removes an API key.")
+            .takes(ID)
+            .answers(DONE)
+            .retried(RetrySafety.NEVER)
+            .at(delete("/auth/keys/{id}").compatible());
+    static final CommandSpec USER_CREATE = change(Permission.ADMIN, "user.create", "Creates a user.")
+            .takes(USERNAME, optional(PASSWORD, ROLES, PERMISSIONS, IS_ADMIN))
+            .answers(DONE)
+            .at(post("/auth/users").compatible());
+    static final CommandSpec USER_LIST = command(Permission.ADMIN, "user.list", "Lists all users.")
+            .answers(SUCCESS, array("users", USER_INFO, "The users."))
+            .at(get("/auth/users").compatible());
+    static final CommandSpec USER_GET = command(Permission.ADMIN, "user.get", "Returns a user.")
+            .takes(USERNAME)
+            .answers(USER_INFO)
+            .at(get("/auth/users/{username}").compatible());
+    static final CommandSpec USER_CHANGE = change(
+                    Permission.ADMIN, "user.change", "Changes the rights of a user, or enables or disables it.")
+            .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
+            .answers(DONE)
+            .pathVariables(ROLE)
+            .at(patch("/auth/users/{username}").compatible())
+            .at(ENABLE_ROUTE)
+            .at(DISABLE_ROUTE)
+            .at(ADD_ROLE_ROUTE)
+            .at(REMOVE_ROLE_ROUTE);
+    static final CommandSpec USER_REMOVE = change(Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
+            .takes(USERNAME)
+            .answers(DONE)
+            .at(delete("/auth/users/{username}").compatible());
+    static final CommandSpec ROLE_LIST = command(Permission.ADMIN, "role.list", "Lists all roles.")
+            .answers(SUCCESS, array("roles", ROLE_INFO, "The roles."))
+            .at(get("/auth/roles").compatible());
+    static final CommandSpec ROLE_SET = change(Permission.ADMIN, "role.set", "Creates or replaces a role.")
+            .takes(NAME, optional(PERMISSIONS))
+            .answers(DONE)
+            .at(put("/auth/roles/{name}").compatible());
+    static final CommandSpec ROLE_REMOVE = change(Permission.ADMIN, "role.remove", "Removes a role that no user has.")
+            .takes(NAME)
+            .answers(DONE)
+            .at(delete("/auth/roles/{name}").compatible());
 
     private AccountDescriptors() {}
 
     private static CommandSpec command(Permission permission, String name, String summary) {
-        return CommandSpec.other(CommandFamily.SERVER, permission, name, summary)
-                .with(CommandTrait.ON_LEADER);
+        return ALL.other(permission, name, summary).with(CommandTrait.ON_LEADER);
     }
 
     /** One that changes accounts. Users manage their own at the price of any other request. */

@@ -27,23 +27,23 @@ public final class ApiKeyHandlers {
     /** Adds the commands to the registry. */
     public ApiKeyHandlers(AccountAuthenticator accounts, CommandRegistry registry) {
         this.accounts = accounts;
-        registry.add("apikey.create", this::create)
-                .add("apikey.list", this::list)
-                .add("apikey.remove", this::remove);
+        registry.add(AccountDescriptors.APIKEY_CREATE, this::create)
+                .add(AccountDescriptors.APIKEY_LIST, this::list)
+                .add(AccountDescriptors.APIKEY_REMOVE, this::remove);
     }
 
     private void create(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
         JsonObjectReader fields = call.payload();
-        String named = fields.textOrNull(AccountFields.USERNAME);
+        String named = fields.textOrNull(AccountDescriptors.USERNAME);
         String owner = named == null ? caller.account() : named;
         caller.requireOwn(owner);
         NewKey wanted = new NewKey(
-                fields.text(AccountFields.NAME),
+                fields.text(AccountDescriptors.NAME),
                 owner,
                 permissions(fields),
-                fields.has(AccountFields.ALLOWED_IPS)
-                        ? fields.texts(AccountFields.ALLOWED_IPS, NETWORKS_MAX).stream()
+                fields.has(AccountDescriptors.ALLOWED_IPS)
+                        ? fields.texts(AccountDescriptors.ALLOWED_IPS, NETWORKS_MAX).stream()
                                 .map(CidrRange::of)
                                 .toList()
                         : List.of(),
@@ -55,8 +55,8 @@ public final class ApiKeyHandlers {
 
     /** The limits of the key. An empty list is refused, because it would not limit the key at all. */
     private static List<PermissionGrant> permissions(JsonObjectReader fields) {
-        List<PermissionGrant> grants = GrantListJson.read(fields, AccountFields.PERMISSIONS.name());
-        if (grants.isEmpty() && fields.has(AccountFields.PERMISSIONS)) {
+        List<PermissionGrant> grants = GrantListJson.read(fields, AccountDescriptors.PERMISSIONS.name());
+        if (grants.isEmpty() && fields.has(AccountDescriptors.PERMISSIONS)) {
             throw JsonObjectReader.invalid(
                     "'permissions' is empty; omit it for a key that may do what its owner may do");
         }
@@ -65,10 +65,10 @@ public final class ApiKeyHandlers {
 
     /** In seconds; 0 if the key does not expire. */
     private static long lifetime(JsonObjectReader fields) {
-        if (!fields.has(AccountFields.EXPIRES_IN_SECONDS)) {
+        if (!fields.has(AccountDescriptors.EXPIRES_IN_SECONDS)) {
             return 0;
         }
-        long seconds = fields.integer(AccountFields.EXPIRES_IN_SECONDS);
+        long seconds = fields.integer(AccountDescriptors.EXPIRES_IN_SECONDS);
         if (seconds < 1 || seconds > SECONDS_MAX) {
             throw JsonObjectReader.invalid("'expires_in_seconds' must be from 1 to " + SECONDS_MAX);
         }

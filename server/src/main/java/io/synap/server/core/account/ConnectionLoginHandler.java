@@ -19,7 +19,7 @@ public final class ConnectionLoginHandler {
     /** Adds the command to the registry. */
     public ConnectionLoginHandler(Authenticator authenticator, CommandRegistry registry) {
         this.authenticator = authenticator;
-        registry.add("connection.auth", this::login);
+        registry.add(ConnectionDescriptors.AUTH, this::login);
     }
 
     /** Takes {@code token}, an API key or a token, or {@code user} and {@code password}. */
@@ -31,15 +31,15 @@ public final class ConnectionLoginHandler {
         SubscriberSession session = call.live();
         ConnectionAuthState client = session.client();
         JsonObjectReader fields = call.payload();
-        String token = fields.textOrNull(AccountFields.TOKEN);
+        String token = fields.textOrNull(AccountDescriptors.TOKEN);
         ClientIdentity guest = authenticator.guest();
         if (guest.isValid()) {
             identified(call, session, guest);
         } else if (token != null) {
             identified(call, session, authenticator.bearer(token, client.host()));
         } else {
-            String user = fields.text(AccountFields.USER);
-            String password = fields.text(AccountFields.AUTH_PASSWORD);
+            String user = fields.text(AccountDescriptors.USER);
+            String password = fields.text(AccountDescriptors.AUTH_PASSWORD);
             ClientIdentity known = authenticator.cachedLogin(user, password, client.host());
             if (known != null) {
                 identified(call, session, known);

@@ -26,9 +26,10 @@ final class GrantListJson {
         if (fields.has(name)) {
             for (JsonNode each : fields.array(name, COUNT_MAX)) {
                 JsonObjectReader grant = fields.element(name, each);
-                List<String> actions = grant.list(grant.has(AccountFields.ACTIONS) ? "actions" : "action", COUNT_MAX);
+                List<String> actions =
+                        grant.list(grant.has(AccountDescriptors.ACTIONS) ? "actions" : "action", COUNT_MAX);
                 grants.add(PermissionGrant.of(
-                        resource(grant.text(AccountFields.RESOURCE)),
+                        resource(grant.text(AccountDescriptors.RESOURCE)),
                         actions.stream().map(GrantListJson::known).toList()));
             }
         }

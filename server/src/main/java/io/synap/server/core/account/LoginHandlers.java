@@ -16,18 +16,18 @@ final class LoginHandlers {
     public LoginHandlers(AccountAuthenticator accounts, CommandRegistry registry) {
         this.accounts = accounts;
         this.changes = accounts.changes();
-        registry.add("auth.login", this::login)
-                .add("auth.me", this::describe)
-                .add("auth.password", this::changePassword)
-                .add("auth.token", this::newToken);
+        registry.add(AccountDescriptors.AUTH_LOGIN, this::login)
+                .add(AccountDescriptors.AUTH_ME, this::describe)
+                .add(AccountDescriptors.AUTH_PASSWORD_COMMAND, this::changePassword)
+                .add(AccountDescriptors.AUTH_TOKEN, this::newToken);
     }
 
     private void login(CommandCall call) {
         JsonObjectReader fields = call.payload();
-        String name = fields.text(AccountFields.USERNAME);
+        String name = fields.text(AccountDescriptors.USERNAME);
         long seconds = seconds(fields);
         String host = call.clientAddress();
-        call.await(accounts.login(name, fields.text(AccountFields.PASSWORD), host), client -> {
+        call.await(accounts.login(name, fields.text(AccountDescriptors.PASSWORD), host), client -> {
             String token = accounts.newSession(client, host, seconds);
             Map<String, Object> answer = token(token, seconds);
             answer.put("message", "Login successful");
@@ -37,8 +37,8 @@ final class LoginHandlers {
     }
 
     private long seconds(JsonObjectReader fields) {
-        return fields.has(AccountFields.EXPIRES_IN_SECONDS)
-                ? fields.integer(AccountFields.EXPIRES_IN_SECONDS)
+        return fields.has(AccountDescriptors.EXPIRES_IN_SECONDS)
+                ? fields.integer(AccountDescriptors.EXPIRES_IN_SECONDS)
                 : accounts.tokenSeconds();
     }
 
@@ -65,7 +65,7 @@ final class LoginHandlers {
 
     private void changePassword(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
-        String name = call.payload().textOrNull(AccountFields.USERNAME);
+        String name = call.payload().textOrNull(AccountDescriptors.USERNAME);
         changePassword(caller, name == null ? caller.account() : name);
     }
 
@@ -79,8 +79,8 @@ final class LoginHandlers {
     private void changePassword(AccountCallContext caller, String name) {
         caller.requireOwn(name);
         JsonObjectReader fields = caller.call().payload();
-        String password = fields.text(AccountFields.NEW_PASSWORD);
-        String present = fields.textOrNull(AccountFields.OLD_PASSWORD);
+        String password = fields.text(AccountDescriptors.NEW_PASSWORD);
+        String present = fields.textOrNull(AccountDescriptors.OLD_PASSWORD);
         if (present == null && name.equals(caller.account())) {
             throw JsonObjectReader.invalid("field 'old_password' is missing: it must be the present password");
         }
@@ -98,8 +98,8 @@ final class LoginHandlers {
         String token = accounts.newToken(
                 call.identity(),
                 call.clientAddress(),
-                fields.text(AccountFields.USERNAME),
-                GrantListJson.read(fields, AccountFields.PERMISSIONS.name()),
+                fields.text(AccountDescriptors.USERNAME),
+                GrantListJson.read(fields, AccountDescriptors.PERMISSIONS.name()),
                 seconds);
         call.out().any(token(token, seconds));
     }

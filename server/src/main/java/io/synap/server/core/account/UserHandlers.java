@@ -27,23 +27,23 @@ final class UserHandlers {
     public UserHandlers(AccountAuthenticator accounts, CommandRegistry registry) {
         this.accounts = accounts;
         this.changes = accounts.changes();
-        registry.add("user.create", this::create)
-                .add("user.list", this::list)
-                .add("user.get", this::get)
-                .add("user.change", this::change)
-                .add("user.remove", this::remove)
-                .add("role.list", this::listRoles)
-                .add("role.set", this::setRole)
-                .add("role.remove", this::removeRole);
+        registry.add(AccountDescriptors.USER_CREATE, this::create)
+                .add(AccountDescriptors.USER_LIST, this::list)
+                .add(AccountDescriptors.USER_GET, this::get)
+                .add(AccountDescriptors.USER_CHANGE, this::change)
+                .add(AccountDescriptors.USER_REMOVE, this::remove)
+                .add(AccountDescriptors.ROLE_LIST, this::listRoles)
+                .add(AccountDescriptors.ROLE_SET, this::setRole)
+                .add(AccountDescriptors.ROLE_REMOVE, this::removeRole);
     }
 
     private void create(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
         JsonObjectReader fields = call.payload();
         String name = fields.text(USERNAME);
-        String password = fields.textOrNull(AccountFields.PASSWORD);
+        String password = fields.textOrNull(AccountDescriptors.PASSWORD);
         List<String> roles = new ArrayList<>(roles(fields));
-        if (fields.flag(AccountFields.IS_ADMIN) && !roles.contains(UserRole.ADMIN)) {
+        if (fields.flag(AccountDescriptors.IS_ADMIN) && !roles.contains(UserRole.ADMIN)) {
             roles.add(UserRole.ADMIN);
         }
         List<PermissionGrant> grants = GrantListJson.read(fields, PERMISSIONS);
@@ -97,11 +97,11 @@ final class UserHandlers {
         AccountCallContext caller = new AccountCallContext(call);
         JsonObjectReader fields = call.payload();
         String name = caller.name(0, USERNAME);
-        if (fields.has(AccountFields.ENABLED)) {
+        if (fields.has(AccountDescriptors.ENABLED)) {
             if (fields.has(ROLES) || fields.has(PERMISSIONS)) {
                 throw JsonObjectReader.invalid("'enabled' is changed alone");
             }
-            setEnabled(caller, name, fields.flag(AccountFields.ENABLED));
+            setEnabled(caller, name, fields.flag(AccountDescriptors.ENABLED));
             return;
         }
         List<String> roles = roles(fields);
@@ -138,7 +138,7 @@ final class UserHandlers {
 
     /** Gives the user in the path one more role. */
     public void addRole(CommandCall call) {
-        changeRole(call, call.payload().text(AccountFields.ROLE), true);
+        changeRole(call, call.payload().text(AccountDescriptors.ROLE), true);
     }
 
     /** Takes the role in the path from the user in the path. */

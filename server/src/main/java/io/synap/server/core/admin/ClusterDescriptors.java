@@ -2,97 +2,164 @@ package io.synap.server.core.admin;
 
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
-import static io.synap.server.core.admin.AdminFields.ADDRESS;
-import static io.synap.server.core.admin.AdminFields.CHANGED;
-import static io.synap.server.core.admin.AdminFields.GROUP;
-import static io.synap.server.core.admin.AdminFields.LEADER;
-import static io.synap.server.core.admin.AdminFields.LOST;
-import static io.synap.server.core.admin.AdminFields.MEMBER;
-import static io.synap.server.core.admin.AdminFields.NODE;
-import static io.synap.server.core.admin.AdminFields.NODES;
-import static io.synap.server.core.admin.AdminFields.NODE_GROUP;
-import static io.synap.server.core.admin.AdminFields.OPERATIONS;
-import static io.synap.server.core.admin.AdminFields.PRIMARY;
-import static io.synap.server.core.admin.AdminFields.REPLACE;
-import static io.synap.server.core.admin.AdminFields.REPLICA;
-import static io.synap.server.core.admin.AdminFields.ROLE;
-import static io.synap.server.core.admin.AdminFields.TO;
 
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
-import java.util.List;
 
-/** The commands on replication and the cluster. Immutable. */
+/** The commands and fields of replication and the cluster. Immutable. */
 public final class ClusterDescriptors {
-    public static final List<CommandSpec> ALL = List.of(
-            named(Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
-                    .answers(
-                            NODE,
-                            LEADER,
-                            integer("term", "It grows with each election."),
-                            integer("feature_level", "The level of the data format that all members understand."),
-                            array("members", MEMBER, "The members of this group of nodes."))
-                    .with(CommandTrait.ON_ALL_NAMES)
-                    .at(get("/api/v1/cluster")),
-            named(Permission.ADMIN, "cluster.drain", "Lets another member lead instead of this one.")
-                    .takes(optional(NODE, TO))
-                    .answers(CHANGED)
-                    .at(post("/api/v1/cluster/drain")),
-            named(Permission.ADMIN, "cluster.remove", "Removes a member from the cluster.")
-                    .takes(NODE)
-                    .answers(CHANGED)
-                    .at(post("/api/v1/cluster/remove")),
-            named(Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
-                    .answers(array("groups", NODE_GROUP, "The groups of nodes."))
-                    .with(CommandTrait.ON_ALL_NAMES)
-                    .at(get("/api/v1/cluster/groups")),
-            named(Permission.ADMIN, "cluster.add_group", "Makes a cluster without data a further group of this one.")
-                    .takes(NODES)
-                    .answers(GROUP)
-                    .at(post("/api/v1/cluster/add-group")),
-            named(Permission.ADMIN, "cluster.remove_group", "Removes a group without shards from the cluster.")
-                    .takes(GROUP)
-                    .answers(CHANGED)
-                    .at(post("/api/v1/cluster/remove-group")),
-            named(Permission.ADMIN, "cluster.move", "Moves a shard to another group.")
-                    .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
-                    .answers(CHANGED)
-                    .at(post("/api/v1/cluster/move")),
-            named(
-                            Permission.ADMIN,
-                            "cluster.take_over",
-                            "Lets a group serve, without their data, the shards that no group has.")
-                    .takes(GROUP, optional(LOST))
-                    .answers(integer("shards", "The number of shards that were taken over."))
-                    .at(post("/api/v1/cluster/take-over")),
-            named(Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
-                    .answers(
-                            ROLE,
-                            string("history", "The id of the line of writes that this data belongs to."),
-                            OPERATIONS,
-                            integer("port", "The port for replicas."),
-                            optional(field("primary", PRIMARY, "The primary of a replica.")),
-                            array("replicas", REPLICA, "The replicas of this server."))
-                    .with(CommandTrait.ON_ALL_NAMES)
-                    .at(get("/api/v1/replication")),
-            named(Permission.ADMIN, "replication.follow", "Makes the server a replica of another one.")
-                    .takes(ADDRESS, optional(REPLACE))
-                    .answers(ROLE, CHANGED)
-                    .at(post("/api/v1/replication/follow")),
-            named(Permission.ADMIN, "replication.promote", "Makes the server a primary.")
-                    .answers(ROLE, CHANGED)
-                    .at(post("/api/v1/replication/promote")));
+    // Arguments.
+    static final Field NODE = string("node", "The name of the member.");
+    static final Field TO =
+            string("to", "The voter that takes over the leadership. With it, node can be absent and means the leader.");
+    static final Field GROUP = integer("group", "The number of a group of nodes.");
+    static final Field NODES =
+            string("nodes", "Members of a cluster without data, as name@host:port, separated by commas.");
+    static final Field LOST = array("lost", INTEGER, "The numbers of further groups that are lost.");
+    static final Field ADDRESS = string("address", "The host and the port for replication.");
+    static final Field REPLACE = flag("replace", "Give up data that the primary does not have.");
+
+    // Members of results.
+    static final Field LEADER = string("leader", "The name of the leader; empty if there is none.");
+    static final Field CHANGED = flag("changed", "False if it was so already.");
+    static final Field ROLE = string("role", "primary, replica, or loading while it has no data to serve.");
+    static final Field OPERATIONS = integer("operations", "The number of operations.");
+    private static final Field HTTP_PORT = integer("http_port", "Its port for clients.");
+    private static final Field RESP_PORT = integer("resp_port", "Its port for clients.");
+    private static final Field STAGE =
+            string("stage", "What the connection does.").oneOf("connecting", "copying", "streaming", "away");
+    private static final Field SILENT_SECONDS = number("silent_seconds", "The time since the last message.");
+
+    // Objects, and groups of fields.
+    static final FieldSchema MEMBER = type(
+            "Member",
+            string("name", "The name of the member."),
+            ADDRESS.about("The address at which the members reach it."),
+            ROLE.about("What the member does, such as leader, follower or spare."),
+            flag("answers", "Whether it has answered."),
+            optional(
+                    integer("behind", "The number of entries that it lacks."),
+                    string("version", "The version of its server."),
+                    integer("understands", "The highest feature level that it understands."),
+                    array("other_limits", STRING, "Its limits that differ from those of the leader.")));
+    static final FieldSchema NODE_GROUP = type(
+            "NodeGroup",
+            GROUP,
+            LEADER,
+            array("members", STRING, "The members, as name@host:port."),
+            array("shards", INTEGER, "The shards that it serves."),
+            optional(
+                    array("leaving", INTEGER, "The shards that are moving away."),
+                    integer("keys", "The number of its keys."),
+                    integer("used_bytes", "The memory of its data.")));
+    static final FieldSchema PRIMARY = type(
+            "Primary",
+            ADDRESS,
+            HTTP_PORT,
+            RESP_PORT,
+            STAGE,
+            string("problem", "Why the replica does not follow; empty if it does."),
+            integer("copied_bytes", "How much of the copy has arrived."),
+            integer("copy_bytes", "The size of the copy."),
+            optional(SILENT_SECONDS));
+    private static final FieldSchema LAG = type(
+            "Lag",
+            OPERATIONS,
+            integer("bytes", "The size of these operations."),
+            number("seconds", "The age of the oldest of them."));
+    private static final FieldSchema REPLICA_LAG = type(
+            "ReplicaLag",
+            field("applied", LAG, "What it has not applied."),
+            field("synced", LAG, "What it does not have on disk."));
+    static final FieldSchema REPLICA = type(
+            "Replica",
+            string("name", "The name of the replica."),
+            ADDRESS,
+            HTTP_PORT,
+            RESP_PORT,
+            STAGE,
+            OPERATIONS,
+            field("lag", REPLICA_LAG, "How far the replica is behind."),
+            SILENT_SECONDS);
+
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
+
+    static final CommandSpec CLUSTER_STATUS = ALL.other(
+                    Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
+            .answers(
+                    NODE,
+                    LEADER,
+                    integer("term", "It grows with each election."),
+                    integer("feature_level", "The level of the data format that all members understand."),
+                    array("members", MEMBER, "The members of this group of nodes."))
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(get("/api/v1/cluster"));
+    static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Lets another member lead instead of this one.")
+            .takes(optional(NODE, TO))
+            .answers(CHANGED)
+            .at(post("/api/v1/cluster/drain"));
+    static final CommandSpec CLUSTER_REMOVE = ALL.admin("cluster.remove", "Removes a member from the cluster.")
+            .takes(NODE)
+            .answers(CHANGED)
+            .at(post("/api/v1/cluster/remove"));
+    static final CommandSpec CLUSTER_GROUPS = ALL.other(
+                    Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
+            .answers(array("groups", NODE_GROUP, "The groups of nodes."))
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(get("/api/v1/cluster/groups"));
+    static final CommandSpec CLUSTER_ADD_GROUP = ALL.admin(
+                    "cluster.add_group", "Makes a cluster without data a further group of this one.")
+            .takes(NODES)
+            .answers(GROUP)
+            .at(post("/api/v1/cluster/add-group"));
+    static final CommandSpec CLUSTER_REMOVE_GROUP = ALL.admin(
+                    "cluster.remove_group", "Removes a group without shards from the cluster.")
+            .takes(GROUP)
+            .answers(CHANGED)
+            .at(post("/api/v1/cluster/remove-group"));
+    static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Moves a shard to another group.")
+            .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
+            .answers(CHANGED)
+            .at(post("/api/v1/cluster/move"));
+    static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
+                    "cluster.take_over", "Lets a group serve, without their data, the shards that no group has.")
+            .takes(GROUP, optional(LOST))
+            .answers(integer("shards", "The number of shards that were taken over."))
+            .at(post("/api/v1/cluster/take-over"));
+    static final CommandSpec REPLICATION_INFO = ALL.other(
+                    Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
+            .answers(
+                    ROLE,
+                    string("history", "The id of the line of writes that this data belongs to."),
+                    OPERATIONS,
+                    integer("port", "The port for replicas."),
+                    optional(field("primary", PRIMARY, "The primary of a replica.")),
+                    array("replicas", REPLICA, "The replicas of this server."))
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(get("/api/v1/replication"));
+    static final CommandSpec REPLICATION_FOLLOW = ALL.admin(
+                    "replication.follow", "Makes the server a replica of another one.")
+            .takes(ADDRESS, optional(REPLACE))
+            .answers(ROLE, CHANGED)
+            .at(post("/api/v1/replication/follow"));
+    static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Makes the server a primary.")
+            .answers(ROLE, CHANGED)
+            .at(post("/api/v1/replication/promote"));
 
     private ClusterDescriptors() {}
-
-    private static CommandSpec named(Permission permission, String name, String summary) {
-        return CommandSpec.other(CommandFamily.SERVER, permission, name, summary);
-    }
 }

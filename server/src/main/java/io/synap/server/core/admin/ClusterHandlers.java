@@ -23,14 +23,14 @@ final class ClusterHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("cluster.status", this::status)
-                .add("cluster.drain", this::drain)
-                .add("cluster.remove", this::remove)
-                .add("cluster.groups", this::groups)
-                .add("cluster.add_group", this::addGroup)
-                .add("cluster.remove_group", this::removeGroup)
-                .add("cluster.move", this::move)
-                .add("cluster.take_over", this::takeOver);
+        registry.add(ClusterDescriptors.CLUSTER_STATUS, this::status)
+                .add(ClusterDescriptors.CLUSTER_DRAIN, this::drain)
+                .add(ClusterDescriptors.CLUSTER_REMOVE, this::remove)
+                .add(ClusterDescriptors.CLUSTER_GROUPS, this::groups)
+                .add(ClusterDescriptors.CLUSTER_ADD_GROUP, this::addGroup)
+                .add(ClusterDescriptors.CLUSTER_REMOVE_GROUP, this::removeGroup)
+                .add(ClusterDescriptors.CLUSTER_MOVE, this::move)
+                .add(ClusterDescriptors.CLUSTER_TAKE_OVER, this::takeOver);
     }
 
     /** Returns the leader and the status of each member. */
@@ -41,14 +41,14 @@ final class ClusterHandlers {
 
     /** Transfers the leadership. */
     private void drain(CommandCall call) {
-        String member = call.payload().textOrNull(AdminFields.NODE);
-        String successor = call.payload().textOrNull(AdminFields.TO);
+        String member = call.payload().textOrNull(ClusterDescriptors.NODE);
+        String successor = call.payload().textOrNull(ClusterDescriptors.TO);
         answer(call, admin.cluster().drain(member, successor, call.clientId()));
     }
 
     /** Removes a member. */
     private void remove(CommandCall call) {
-        String member = call.payload().text(AdminFields.NODE);
+        String member = call.payload().text(ClusterDescriptors.NODE);
         answer(call, admin.cluster().remove(member, call.clientId()));
     }
 
@@ -62,7 +62,7 @@ final class ClusterHandlers {
     }
 
     private void addGroup(CommandCall call) {
-        String members = call.payload().text(AdminFields.NODES);
+        String members = call.payload().text(ClusterDescriptors.NODES);
         call.await(
                 admin.cluster().addGroup(members),
                 number -> call.out().beginObject().name("group").number(number).endObject());
@@ -83,8 +83,8 @@ final class ClusterHandlers {
     private void takeOver(CommandCall call) {
         int group = small(call, "group");
         List<Integer> lost = new ArrayList<>();
-        if (call.payload().find(AdminFields.LOST) != null) {
-            call.payload().array(AdminFields.LOST, HashSlots.SHARDS).forEach(each -> lost.add(each.asInt()));
+        if (call.payload().find(ClusterDescriptors.LOST) != null) {
+            call.payload().array(ClusterDescriptors.LOST, HashSlots.SHARDS).forEach(each -> lost.add(each.asInt()));
         }
         call.await(
                 admin.cluster().takeOver(group, lost),

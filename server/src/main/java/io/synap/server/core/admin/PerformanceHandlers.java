@@ -24,14 +24,18 @@ public final class PerformanceHandlers {
     /** Adds the commands to the registry. */
     public PerformanceHandlers(PerformanceMonitor monitor, CommandRegistry registry) {
         this.monitor = monitor;
-        registry.add("performance.get", call -> answer(call, monitor.overview()))
-                .add("performance.list_baselines", call -> answer(call, monitor.listBaselines()))
-                .add("performance.set_baseline", this::setBaseline)
-                .add("performance.capture_baselines", call -> answer(call, monitor.captureBaselines(operation(call))))
-                .add("performance.reset_baselines", call -> answer(call, monitor.resetBaselines(operation(call))))
-                .add("performance.list_metrics", call -> answer(call, monitor.listCustom()))
-                .add("performance.record_metric", this::record)
-                .add("performance.delete_metric", this::delete);
+        registry.add(PerformanceDescriptors.GET, call -> answer(call, monitor.overview()))
+                .add(PerformanceDescriptors.LIST_BASELINES, call -> answer(call, monitor.listBaselines()))
+                .add(PerformanceDescriptors.SET_BASELINE, this::setBaseline)
+                .add(
+                        PerformanceDescriptors.CAPTURE_BASELINES,
+                        call -> answer(call, monitor.captureBaselines(operation(call))))
+                .add(
+                        PerformanceDescriptors.RESET_BASELINES,
+                        call -> answer(call, monitor.resetBaselines(operation(call))))
+                .add(PerformanceDescriptors.LIST_METRICS, call -> answer(call, monitor.listCustom()))
+                .add(PerformanceDescriptors.RECORD_METRIC, this::record)
+                .add(PerformanceDescriptors.DELETE_METRIC, this::delete);
     }
 
     private static void answer(CommandCall call, CompletionStage<Map<String, Object>> result) {
@@ -39,7 +43,7 @@ public final class PerformanceHandlers {
     }
 
     private static @Nullable String operation(CommandCall call) {
-        return call.arguments().textOrNull(PerformanceFields.OPERATION);
+        return call.arguments().textOrNull(PerformanceDescriptors.OPERATION);
     }
 
     private void setBaseline(CommandCall call) {
@@ -47,21 +51,21 @@ public final class PerformanceHandlers {
         answer(
                 call,
                 monitor.setBaseline(
-                        given.text(PerformanceFields.OPERATION),
-                        number("mean_ms", given.any(PerformanceFields.MEAN_MS))));
+                        given.text(PerformanceDescriptors.OPERATION),
+                        number("mean_ms", given.any(PerformanceDescriptors.MEAN_MS))));
     }
 
     private void record(CommandCall call) {
         JsonObjectReader given = call.payload();
         String name = name(call);
-        String type = given.text(PerformanceFields.TYPE);
+        String type = given.text(PerformanceDescriptors.TYPE);
         HistogramSnapshot series = monitor.custom()
                 .record(new CustomMetrics.Change(
                         name,
                         type,
-                        Objects.requireNonNullElse(given.textOrNull(PerformanceFields.HELP), ""),
-                        given.has(PerformanceFields.BUCKETS)
-                                ? numbers(given, PerformanceFields.BUCKETS.name(), CustomMetrics.BUCKETS_MAX)
+                        Objects.requireNonNullElse(given.textOrNull(PerformanceDescriptors.HELP), ""),
+                        given.has(PerformanceDescriptors.BUCKETS)
+                                ? numbers(given, PerformanceDescriptors.BUCKETS.name(), CustomMetrics.BUCKETS_MAX)
                                 : List.of(),
                         labels(given),
                         values(given, type)));
@@ -74,22 +78,22 @@ public final class PerformanceHandlers {
     }
 
     private static List<Double> values(JsonObjectReader given, String type) {
-        if (given.has(PerformanceFields.VALUES)) {
-            if (given.has(PerformanceFields.VALUE)) {
+        if (given.has(PerformanceDescriptors.VALUES)) {
+            if (given.has(PerformanceDescriptors.VALUE)) {
                 throw JsonObjectReader.invalid("give value or values, not both");
             }
-            return numbers(given, PerformanceFields.VALUES.name(), CustomMetrics.VALUES_MAX);
+            return numbers(given, PerformanceDescriptors.VALUES.name(), CustomMetrics.VALUES_MAX);
         }
         return List.of(
-                type.equals(CustomMetrics.COUNTER) && !given.has(PerformanceFields.VALUE)
+                type.equals(CustomMetrics.COUNTER) && !given.has(PerformanceDescriptors.VALUE)
                         ? 1
-                        : number("value", given.any(PerformanceFields.VALUE)));
+                        : number("value", given.any(PerformanceDescriptors.VALUE)));
     }
 
     private static Map<String, String> labels(JsonObjectReader given) {
         Map<String, String> labels = new HashMap<>();
-        if (given.has(PerformanceFields.LABELS)) {
-            JsonObjectReader object = given.object(PerformanceFields.LABELS);
+        if (given.has(PerformanceDescriptors.LABELS)) {
+            JsonObjectReader object = given.object(PerformanceDescriptors.LABELS);
             object.names().forEach(name -> labels.put(name, object.text(name)));
         }
         return labels;
@@ -116,7 +120,7 @@ public final class PerformanceHandlers {
 
     private static String name(CommandCall call) {
         NativeByteString name = new NativeByteString();
-        call.name(0, name, PerformanceFields.METRIC_NAME.name());
+        call.name(0, name, PerformanceDescriptors.METRIC_NAME.name());
         return NameFormatter.of(name.toArray());
     }
 }

@@ -25,9 +25,9 @@ final class ReplicationHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("replication.info", this::info)
-                .add("replication.follow", this::follow)
-                .add("replication.promote", this::promote);
+        registry.add(ClusterDescriptors.REPLICATION_INFO, this::info)
+                .add(ClusterDescriptors.REPLICATION_FOLLOW, this::follow)
+                .add(ClusterDescriptors.REPLICATION_PROMOTE, this::promote);
     }
 
     /** Answers the role of the server, its primary, and its replicas. */
@@ -93,7 +93,7 @@ final class ReplicationHandlers {
     private void follow(CommandCall call) {
         JsonObjectReader given = call.payload();
         call.await(
-                replication.follow(given.text(AdminFields.ADDRESS), given.flag(AdminFields.REPLACE)),
+                replication.follow(given.text(ClusterDescriptors.ADDRESS), given.flag(ClusterDescriptors.REPLACE)),
                 changed -> changed(call, ReplicationRole.REPLICA, changed));
     }
 

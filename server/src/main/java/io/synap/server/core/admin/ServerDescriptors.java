@@ -8,16 +8,21 @@ import static io.synap.protocol.command.CommandFlag.NO_AUTH;
 import static io.synap.protocol.command.CommandFlag.READONLY;
 import static io.synap.protocol.command.CommandFlag.STALE;
 import static io.synap.protocol.command.CommonFields.COUNT;
+import static io.synap.protocol.command.CommonFields.MESSAGE;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.ofValue;
 import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
+import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
@@ -26,52 +31,123 @@ import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
-import static io.synap.server.core.admin.AdminFields.CLIENT;
-import static io.synap.server.core.admin.AdminFields.COLLAPSED;
-import static io.synap.server.core.admin.AdminFields.COMMAND;
-import static io.synap.server.core.admin.AdminFields.DURATION_MS;
-import static io.synap.server.core.admin.AdminFields.EVENT;
-import static io.synap.server.core.admin.AdminFields.ID;
-import static io.synap.server.core.admin.AdminFields.NAME;
-import static io.synap.server.core.admin.AdminFields.OPERATION_RESULT;
-import static io.synap.server.core.admin.AdminFields.PROFILED_METHOD;
-import static io.synap.server.core.admin.AdminFields.REASON;
-import static io.synap.server.core.admin.AdminFields.REQUEST_ID;
-import static io.synap.server.core.admin.AdminFields.SECTION;
-import static io.synap.server.core.admin.AdminFields.SETTINGS;
-import static io.synap.server.core.admin.AdminFields.SETTING_VALUE;
-import static io.synap.server.core.admin.AdminFields.SLOW_COMMAND;
-import static io.synap.server.core.admin.AdminFields.STATUS;
-import static io.synap.server.core.admin.PerformanceFields.CPU_PERCENT;
-import static io.synap.server.core.admin.PerformanceFields.DATA_PERCENT;
-import static io.synap.server.core.admin.PerformanceFields.DISK_PERCENT;
-import static io.synap.server.core.admin.PerformanceFields.ERROR_RATE_PERCENT;
-import static io.synap.server.core.admin.PerformanceFields.EVENT_LOOP_PERCENT;
-import static io.synap.server.core.admin.PerformanceFields.FAULTS;
-import static io.synap.server.core.admin.PerformanceFields.FINDINGS;
-import static io.synap.server.core.admin.PerformanceFields.MEMORY_PERCENT;
-import static io.synap.server.core.admin.PerformanceFields.REQUESTS;
-import static io.synap.server.core.admin.PerformanceFields.REQUESTS_PER_SECOND;
-import static io.synap.server.core.admin.PerformanceFields.RESOURCES;
-import static io.synap.server.core.admin.PerformanceFields.TIME_MS;
-import static io.synap.server.core.admin.PerformanceFields.WINDOW_MS;
+import static io.synap.server.core.admin.PerformanceDescriptors.CPU_PERCENT;
+import static io.synap.server.core.admin.PerformanceDescriptors.DATA_PERCENT;
+import static io.synap.server.core.admin.PerformanceDescriptors.DISK_PERCENT;
+import static io.synap.server.core.admin.PerformanceDescriptors.ERROR_RATE_PERCENT;
+import static io.synap.server.core.admin.PerformanceDescriptors.EVENT_LOOP_PERCENT;
+import static io.synap.server.core.admin.PerformanceDescriptors.FAULTS;
+import static io.synap.server.core.admin.PerformanceDescriptors.FINDINGS;
+import static io.synap.server.core.admin.PerformanceDescriptors.MEMORY_PERCENT;
+import static io.synap.server.core.admin.PerformanceDescriptors.REQUESTS;
+import static io.synap.server.core.admin.PerformanceDescriptors.REQUESTS_PER_SECOND;
+import static io.synap.server.core.admin.PerformanceDescriptors.RESOURCES;
+import static io.synap.server.core.admin.PerformanceDescriptors.TIME_MS;
+import static io.synap.server.core.admin.PerformanceDescriptors.WINDOW_MS;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.Route;
+import io.synap.server.core.dispatch.DurabilityRequirement;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Locale;
 
-/** The commands on the server itself. Immutable. */
+/** The commands and fields of the server itself. Immutable. */
 public final class ServerDescriptors {
+    // Arguments.
+    public static final Field NAME = string("name", "Its name.");
+    static final Field SECTION =
+            string("section", "One section, such as server or memory. Without it, all sections are returned.");
+    static final Field SETTING_VALUE = string("value", "The value as text, written as in config.yml.");
+    static final Field ID = integer("id", "The id of the connection.");
+    public static final Field DURATION_MS = integer(
+                    "duration_ms",
+                    "How long to record, at most 300,000; 30,000 by default. The answer comes afterwards.")
+            .atLeast(100);
+    public static final Field EVENT = string(
+                    "event", "What to sample: the CPU (default), only Java code, or allocations on the heap.")
+            .oneOf("cpu", "java", "alloc");
+    public static final Field COLLAPSED = flag("collapsed", "Also answer with collapsed stacks.");
+
+    // Members of results.
+    static final Field REQUEST_ID = string("request_id", "The id of the request, which the client can choose.");
+    private static final Field ADDR = string("addr", "The address of the client.");
+    static final Field STATUS = string("status", "The state of the server.");
+    static final Field REASON = string("reason", "Why it is not ready, or what needs attention.");
+
+    // Objects, and groups of fields.
+    static final FieldSchema COMMAND = type(
+            "Command",
+            string(
+                    "command",
+                    "The name of the command, as in x-synap-command of the other operations. command.list returns all"
+                            + " names."),
+            optional(
+                    map("payload", ANY, "The arguments of the command."),
+                    field("request_id", anyOf(STRING, INTEGER), "The id of the request, which the response repeats."),
+                    string(
+                            "session",
+                            "32 hexadecimal digits that the client chooses. In a session, a repeated request is"
+                                    + " executed once."),
+                    integer("number", "The number of the request in the session, from 1."),
+                    integer("answered_below", "The client has the responses to all lower numbers."),
+                    DurabilityRequirement.DISK,
+                    DurabilityRequirement.REPLICAS,
+                    integer("replicas_timeout_ms", "How long the response waits for replicas.")));
+    static final FieldSchema OPERATION_RESULT = FieldSchema.of(
+            SUCCESS,
+            optional(NAME),
+            MESSAGE,
+            optional(REQUEST_ID, string("room", "The room to which the result is published.")));
+    private static final FieldSchema SETTING = type(
+            "Setting",
+            NAME,
+            SETTING_VALUE.about("The value as text. Secrets are hidden."),
+            optional(
+                    string("source", "Where the value comes from."),
+                    flag("live", "Whether a reload can change it."),
+                    string("default", "The value that it has unless it is set."),
+                    string("allowed", "Which values it can have."),
+                    string("description", "What it does."),
+                    flag("applied", "False if the change needs a restart.")));
+    static final Field SETTINGS = array("settings", SETTING, "The settings.");
+    static final FieldSchema SLOW_COMMAND = type(
+            "SlowCommand",
+            ID.about("The number of the entry."),
+            integer("timestamp", "The time of the command."),
+            integer("duration_micros", "Its duration in microseconds."),
+            array("arguments", STRING, "The command and its arguments."),
+            ADDR,
+            NAME.about("The name of the client."));
+    static final FieldSchema CLIENT = type(
+            "Client",
+            string("protocol", "The protocol of the connection."),
+            ID,
+            ADDR,
+            optional(string("user", "The user or the key that has logged in.")),
+            integer("age", "The seconds since it connected."),
+            optional(
+                    integer("idle", "The seconds since its last request."),
+                    integer("requests", "The number of its requests."),
+                    flag("events", "Whether it receives server-sent events."),
+                    NAME,
+                    string("cmd", "Its last command.")));
+    static final FieldSchema PROFILED_METHOD = type(
+            "ProfiledMethod",
+            string("method", "Its class and its name; for an allocation, new and the type."),
+            number("self_percent", "The share of the stacks that end in it."),
+            number("total_percent", "The share of the stacks that contain it."));
+
     // These routes have handlers of their own.
     public static final Route SNAPSHOT_ROUTE = post("/snapshot")
             .withPrefixAlias()
@@ -164,141 +240,157 @@ public final class ServerDescriptors {
             .query(NAME)
             .answers(OPERATION_RESULT);
 
-    public static final List<CommandSpec> ALL = List.of(
-            server(Permission.READ, "COMMAND", -1, "Describes the commands.", LOADING, STALE),
-            server(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE),
-            server(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings."),
-            server(Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
-                    .with(CommandTrait.SECRETS),
-            server(Permission.READ, "TIME", 1, "Returns the server's time.", LOADING, STALE, FAST),
-            server(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST),
-            server(Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
-                    .on(PermissionDomain.KV),
-            server(Permission.READ, "MODULE", -2, "Lists modules; there are none.", NOSCRIPT, LOADING, STALE),
-            admin("MONITOR", 1, "Shows the commands that clients send.", NOSCRIPT, LOADING, STALE),
-            server(Permission.ADMIN, "SLOWLOG", -2, "Lists slow commands."),
-            server(Permission.ADMIN, "LATENCY", -2, "Reports latency events."),
-            server(Permission.ADMIN, "ROLE", 1, "Returns the role in replication.", NOSCRIPT, LOADING, STALE, FAST),
-            admin("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE),
-            admin("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE),
-            server(
-                            Permission.READ,
-                            "REPLCONF",
-                            -2,
-                            "Tells another server where its replicas connect.",
-                            NOSCRIPT,
-                            LOADING,
-                            STALE,
-                            NO_AUTH)
-                    .with(CommandTrait.SECRETS),
-            admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE),
-            server(Permission.READ, "CLUSTER", -2, "Reports on the cluster."),
-            admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE),
-            server(
-                            Permission.READ,
-                            "WAIT",
-                            3,
-                            "Waits until replicas have the last write of the connection.",
-                            NOSCRIPT,
-                            BLOCKING)
-                    .with(CommandTrait.WAITS),
-            server(
-                            Permission.READ,
-                            "WAITAOF",
-                            4,
-                            "Waits until the last write of the connection is on disk, here and on replicas.",
-                            NOSCRIPT,
-                            BLOCKING)
-                    .with(CommandTrait.WAITS),
-            admin("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT)
-                    .with(CommandTrait.RESPONDS_ASYNC)
-                    .at(SNAPSHOT_ROUTE),
-            admin("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT),
-            admin("BGREWRITEAOF", 1, "Takes a snapshot and trims the log.", NOSCRIPT),
-            server(Permission.READ, "LASTSAVE", 1, "Returns the time of the last snapshot.", LOADING, STALE, FAST),
-            admin("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE),
-            // What the Redis protocol does not have, or has as a subcommand.
-            named(Permission.READ, "info", "Returns information about the server.")
-                    .takes(optional(SECTION))
-                    .answers(ofValue(mapOf(ANY), "Figures by their names, as in INFO of the Redis protocol."))
-                    .at(get("/info").withPrefixAlias().about("Information about the server, or one section of it.")),
-            named(Permission.READ, "command.list", "Lists the names of all commands.")
-                    .answers(array("commands", STRING, "The names of the commands."), COUNT),
-            named(Permission.ADMIN, "config.show", "Lists the settings in force.")
-                    .answers(SETTINGS, COUNT)
-                    .at(get("/config").withPrefixAlias().about("The settings in force, and where they come from.")),
-            named(Permission.ADMIN, "config.reload", "Reads the configuration file again.")
-                    .answers(SETTINGS, COUNT)
-                    .at(post("/config/reload")
-                            .withPrefixAlias()
-                            .about("Read the configuration file again. The answer lists what has changed;"
-                                    + " applied is false for settings that need a restart.")),
-            named(
-                            Permission.ADMIN,
-                            "config.set",
-                            "Changes a live setting of this server, or a replicated one of its cluster.")
-                    .takes(NAME, SETTING_VALUE)
-                    .answers(SUCCESS)
-                    .at(put("/api/v1/config/{name}")),
-            named(Permission.ADMIN, "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")
-                    .answers(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
-                    .at(get("/api/v1/slowlog")),
-            named(Permission.ADMIN, "slowlog.reset", "Empties the slow log.")
-                    .answers(SUCCESS)
-                    .at(delete("/api/v1/slowlog")),
-            named(Permission.ADMIN, "client.list", "Lists the connections of all transports.")
-                    .answers(array("clients", CLIENT, "The connections."), COUNT)
-                    .at(get("/clients").withPrefixAlias()),
-            named(Permission.ADMIN, "client.kill", "Closes a connection.")
-                    .takes(ID)
-                    .answers(flag("disconnected", "Whether the connection was closed."))
-                    .at(delete("/clients/{id}")
-                            .withPrefixAlias()
-                            .about("Disconnect the client of any transport that has this id in the list.")),
-            route(Permission.READ, "server.health", "Returns whether the server is healthy.")
-                    .counts(RateLimitClass.FREE)
-                    .withoutLogin()
-                    .at(HEALTH_ROUTE)
-                    .at(LIVE_ROUTE)
-                    .at(READY_ROUTE)
-                    .at(LOKI_READY_ROUTE)
-                    .at(THRESHOLDS_ROUTE),
-            route(Permission.READ, "server.metrics", "Returns metrics.")
-                    .counts(RateLimitClass.FREE)
-                    .with(CommandTrait.ON_ALL_NAMES)
-                    .at(METRICS_ROUTE)
-                    .at(SUMMARY_ROUTE),
-            route(Permission.READ, "server.page", "Returns a web page, or one of its files.")
-                    .withoutLogin()
-                    .pathVariables(string("file", "The name of the file.")),
-            route(Permission.READ, "server.openapi", "Returns the description of all routes.")
-                    .withoutLogin(),
-            route(Permission.READ, "server.connect", "Opens a WebSocket.")
-                    .withoutLogin()
-                    .with(CommandTrait.ON_LEADER),
-            // The command in it counts.
-            route(Permission.READ, "server.call", "Executes a command by its name.")
-                    .counts(RateLimitClass.FREE)
-                    .withoutLogin()
-                    .with(CommandTrait.ON_LEADER)
-                    .at(COMMAND_ROUTE),
-            route(Permission.READ, "server.mcp", "Answers a request of the Model Context Protocol.")
-                    .counts(RateLimitClass.FREE)
-                    .with(CommandTrait.ON_LEADER),
-            route(Permission.ADMIN, "server.profile", "Records where the server spends its time, as a flame graph.")
-                    .at(PROFILE_ROUTE),
-            route(Permission.ADMIN, "server.backup", "Takes a backup.")
-                    .flagged(READONLY)
-                    .with(CommandTrait.RESPONDS_ASYNC)
-                    .at(BACKUP_ROUTE));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
+
+    public static final CommandSpec COMMAND_COMMAND =
+            server(Permission.READ, "COMMAND", -1, "Describes the commands.", LOADING, STALE);
+    public static final CommandSpec INFO =
+            server(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE);
+    public static final CommandSpec CONFIG = server(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings.");
+    public static final CommandSpec ACL = server(
+                    Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
+            .with(CommandTrait.SECRETS);
+    public static final CommandSpec TIME =
+            server(Permission.READ, "TIME", 1, "Returns the server's time.", LOADING, STALE, FAST);
+    public static final CommandSpec LOLWUT =
+            server(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST);
+    public static final CommandSpec MEMORY = server(Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
+            .on(PermissionDomain.KV);
+    public static final CommandSpec MODULE =
+            server(Permission.READ, "MODULE", -2, "Lists modules; there are none.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec MONITOR =
+            admin("MONITOR", 1, "Shows the commands that clients send.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec SLOWLOG = server(Permission.ADMIN, "SLOWLOG", -2, "Lists slow commands.");
+    public static final CommandSpec LATENCY = server(Permission.ADMIN, "LATENCY", -2, "Reports latency events.");
+    public static final CommandSpec ROLE =
+            server(Permission.ADMIN, "ROLE", 1, "Returns the role in replication.", NOSCRIPT, LOADING, STALE, FAST);
+    public static final CommandSpec REPLICAOF =
+            admin("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec SLAVEOF =
+            admin("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec REPLCONF = server(
+                    Permission.READ,
+                    "REPLCONF",
+                    -2,
+                    "Tells another server where its replicas connect.",
+                    NOSCRIPT,
+                    LOADING,
+                    STALE,
+                    NO_AUTH)
+            .with(CommandTrait.SECRETS);
+    public static final CommandSpec FAILOVER =
+            admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE);
+    public static final CommandSpec CLUSTER = server(Permission.READ, "CLUSTER", -2, "Reports on the cluster.");
+    public static final CommandSpec DEBUG =
+            admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec WAIT = server(
+                    Permission.READ,
+                    "WAIT",
+                    3,
+                    "Waits until replicas have the last write of the connection.",
+                    NOSCRIPT,
+                    BLOCKING)
+            .with(CommandTrait.WAITS);
+    public static final CommandSpec WAITAOF = server(
+                    Permission.READ,
+                    "WAITAOF",
+                    4,
+                    "Waits until the last write of the connection is on disk, here and on replicas.",
+                    NOSCRIPT,
+                    BLOCKING)
+            .with(CommandTrait.WAITS);
+    public static final CommandSpec SAVE = admin("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT)
+            .with(CommandTrait.RESPONDS_ASYNC)
+            .at(SNAPSHOT_ROUTE);
+    public static final CommandSpec BGSAVE = admin("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT);
+    public static final CommandSpec BGREWRITEAOF =
+            admin("BGREWRITEAOF", 1, "Takes a snapshot and trims the log.", NOSCRIPT);
+    public static final CommandSpec LASTSAVE =
+            server(Permission.READ, "LASTSAVE", 1, "Returns the time of the last snapshot.", LOADING, STALE, FAST);
+    public static final CommandSpec SHUTDOWN = admin("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE);
+    // What the Redis protocol does not have, or has as a subcommand.
+    static final CommandSpec SERVER_INFO = ALL.other(Permission.READ, "info", "Returns information about the server.")
+            .takes(optional(SECTION))
+            .answers(ofValue(mapOf(ANY), "Figures by their names, as in INFO of the Redis protocol."))
+            .at(get("/info").withPrefixAlias().about("Information about the server, or one section of it."));
+    static final CommandSpec COMMAND_LIST = ALL.other(
+                    Permission.READ, "command.list", "Lists the names of all commands.")
+            .answers(array("commands", STRING, "The names of the commands."), COUNT);
+    static final CommandSpec CONFIG_SHOW = ALL.admin("config.show", "Lists the settings in force.")
+            .answers(SETTINGS, COUNT)
+            .at(get("/config").withPrefixAlias().about("The settings in force, and where they come from."));
+    static final CommandSpec CONFIG_RELOAD = ALL.admin("config.reload", "Reads the configuration file again.")
+            .answers(SETTINGS, COUNT)
+            .at(post("/config/reload")
+                    .withPrefixAlias()
+                    .about("Read the configuration file again. The answer lists what has changed;"
+                            + " applied is false for settings that need a restart."));
+    static final CommandSpec CONFIG_SET = ALL.admin(
+                    "config.set", "Changes a live setting of this server, or a replicated one of its cluster.")
+            .takes(NAME, SETTING_VALUE)
+            .answers(SUCCESS)
+            .at(put("/api/v1/config/{name}"));
+    static final CommandSpec SLOWLOG_LIST = ALL.admin(
+                    "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")
+            .answers(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
+            .at(get("/api/v1/slowlog"));
+    static final CommandSpec SLOWLOG_RESET =
+            ALL.admin("slowlog.reset", "Empties the slow log.").answers(SUCCESS).at(delete("/api/v1/slowlog"));
+    static final CommandSpec CLIENT_LIST = ALL.admin("client.list", "Lists the connections of all transports.")
+            .answers(array("clients", CLIENT, "The connections."), COUNT)
+            .at(get("/clients").withPrefixAlias());
+    static final CommandSpec CLIENT_KILL = ALL.admin("client.kill", "Closes a connection.")
+            .takes(ID)
+            .answers(flag("disconnected", "Whether the connection was closed."))
+            .at(delete("/clients/{id}")
+                    .withPrefixAlias()
+                    .about("Disconnect the client of any transport that has this id in the list."));
+    static final CommandSpec HEALTH = route(Permission.READ, "server.health", "Returns whether the server is healthy.")
+            .counts(RateLimitClass.FREE)
+            .withoutLogin()
+            .at(HEALTH_ROUTE)
+            .at(LIVE_ROUTE)
+            .at(READY_ROUTE)
+            .at(LOKI_READY_ROUTE)
+            .at(THRESHOLDS_ROUTE);
+    static final CommandSpec METRICS = route(Permission.READ, "server.metrics", "Returns metrics.")
+            .counts(RateLimitClass.FREE)
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(METRICS_ROUTE)
+            .at(SUMMARY_ROUTE);
+    static final CommandSpec PAGE = route(Permission.READ, "server.page", "Returns a web page, or one of its files.")
+            .withoutLogin()
+            .pathVariables(string("file", "The name of the file."));
+    static final CommandSpec OPENAPI = route(
+                    Permission.READ, "server.openapi", "Returns the description of all routes.")
+            .withoutLogin();
+    static final CommandSpec CONNECT = route(Permission.READ, "server.connect", "Opens a WebSocket.")
+            .withoutLogin()
+            .with(CommandTrait.ON_LEADER);
+    // The command in it counts.
+    static final CommandSpec CALL = route(Permission.READ, "server.call", "Executes a command by its name.")
+            .counts(RateLimitClass.FREE)
+            .withoutLogin()
+            .with(CommandTrait.ON_LEADER)
+            .at(COMMAND_ROUTE);
+    static final CommandSpec MCP = route(
+                    Permission.READ, "server.mcp", "Answers a request of the Model Context Protocol.")
+            .counts(RateLimitClass.FREE)
+            .with(CommandTrait.ON_LEADER);
+    static final CommandSpec PROFILE = route(
+                    Permission.ADMIN, "server.profile", "Records where the server spends its time, as a flame graph.")
+            .at(PROFILE_ROUTE);
+    static final CommandSpec BACKUP = route(Permission.ADMIN, "server.backup", "Takes a backup.")
+            .flagged(READONLY)
+            .with(CommandTrait.RESPONDS_ASYNC)
+            .at(BACKUP_ROUTE);
 
     private ServerDescriptors() {}
 
     private static CommandSpec server(
             Permission permission, String name, int arity, String summary, CommandFlag... flags) {
-        return CommandSpec.other(CommandFamily.SERVER, permission, "server." + name.toLowerCase(Locale.ROOT), summary)
-                .redis(name, arity, KeySpec.NONE, flags)
-                .unnamed();
+        return ALL.other(permission, "server." + name.toLowerCase(Locale.ROOT), summary)
+                .redisOnly(name, arity, KeySpec.NONE, flags);
     }
 
     private static CommandSpec admin(String name, int arity, String summary, CommandFlag... flags) {
@@ -307,12 +399,8 @@ public final class ServerDescriptors {
         return server(Permission.ADMIN, name, arity, summary, all);
     }
 
-    private static CommandSpec named(Permission permission, String name, String summary) {
-        return CommandSpec.other(CommandFamily.SERVER, permission, name, summary);
-    }
-
     /** One that only HTTP has. */
     private static CommandSpec route(Permission permission, String name, String summary) {
-        return named(permission, name, summary).unnamed();
+        return ALL.other(permission, name, summary).unnamed();
     }
 }

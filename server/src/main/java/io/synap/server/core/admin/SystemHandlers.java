@@ -23,22 +23,22 @@ public final class SystemHandlers {
         this.admin = admin;
         this.clients = clients;
         this.registry = registry;
-        registry.add("info", this::info)
-                .add("client.list", this::clients)
-                .add("client.kill", this::disconnect)
-                .add("config.show", this::settings)
-                .add("config.reload", this::reload)
-                .add("config.set", this::change)
-                .add("slowlog.list", this::slowLog)
-                .add("slowlog.reset", this::resetSlowLog)
-                .add("command.list", this::commands);
+        registry.add(ServerDescriptors.SERVER_INFO, this::info)
+                .add(ServerDescriptors.CLIENT_LIST, this::clients)
+                .add(ServerDescriptors.CLIENT_KILL, this::disconnect)
+                .add(ServerDescriptors.CONFIG_SHOW, this::settings)
+                .add(ServerDescriptors.CONFIG_RELOAD, this::reload)
+                .add(ServerDescriptors.CONFIG_SET, this::change)
+                .add(ServerDescriptors.SLOWLOG_LIST, this::slowLog)
+                .add(ServerDescriptors.SLOWLOG_RESET, this::resetSlowLog)
+                .add(ServerDescriptors.COMMAND_LIST, this::commands);
         new ReplicationHandlers(admin.replication()).register(registry);
         new ClusterHandlers(admin).register(registry);
     }
 
     /** Answers the server's description, or one section of it. */
     private void info(CommandCall call) {
-        String section = call.arguments().textOrNull(AdminFields.SECTION);
+        String section = call.arguments().textOrNull(ServerDescriptors.SECTION);
         Map<String, Object> info = admin.info(section == null ? "" : section);
         if (info.isEmpty()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there is no section '" + section + "'");
@@ -54,7 +54,7 @@ public final class SystemHandlers {
 
     /** Disconnects the client of any transport that has the id. */
     private void disconnect(CommandCall call) {
-        if (!clients.disconnect(call.number(0, AdminFields.ID.name()))) {
+        if (!clients.disconnect(call.number(0, ServerDescriptors.ID.name()))) {
             throw new SynapException(ErrorCode.CLIENT_NOT_FOUND);
         }
         call.out().beginObject().name("disconnected").flag(true).endObject();
@@ -73,10 +73,10 @@ public final class SystemHandlers {
 
     private void change(CommandCall call) {
         NativeByteString name = new NativeByteString();
-        call.name(0, name, AdminFields.NAME.name());
+        call.name(0, name, ServerDescriptors.NAME.name());
         call.await(
                 admin.changeSetting(
-                        NameFormatter.of(name.toArray()), call.payload().text(AdminFields.SETTING_VALUE)),
+                        NameFormatter.of(name.toArray()), call.payload().text(ServerDescriptors.SETTING_VALUE)),
                 _ -> call.out().beginObject().name("success").flag(true).endObject());
     }
 

@@ -28,11 +28,10 @@ public final class CommandRegistry {
         this.metrics = metrics;
     }
 
-    public CommandRegistry add(String name, CommandHandler handler) {
-        CommandSpec spec = CommandCatalogue.get(name);
+    public CommandRegistry add(CommandSpec spec, CommandHandler handler) {
         Entry entry = new Entry(spec, handler, metrics.command(spec));
-        if (entries.put(name, entry) != null) {
-            throw new IllegalArgumentException("twice: " + name);
+        if (entries.put(spec.name(), entry) != null) {
+            throw new IllegalArgumentException("twice: " + spec);
         }
         return this;
     }

@@ -5,9 +5,9 @@ import io.synap.server.core.value.JsonObjectReader;
 /** Handlers for the subscription commands of a connection. Stateless. */
 public final class SubscriptionHandlers {
     public void register(CommandRegistry registry) {
-        registry.add("subscription.close", UnsubscribeHandlers::close)
-                .add("subscription.credit", SubscriptionHandlers::credit)
-                .add("subscription.list", SubscriptionHandlers::list);
+        registry.add(SubscriptionDescriptors.CLOSE, UnsubscribeHandlers::close)
+                .add(SubscriptionDescriptors.CREDIT, SubscriptionHandlers::credit)
+                .add(SubscriptionDescriptors.LIST, SubscriptionHandlers::list);
     }
 
     private static void credit(CommandCall call) {

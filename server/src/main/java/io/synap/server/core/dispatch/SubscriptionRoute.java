@@ -1,6 +1,7 @@
 package io.synap.server.core.dispatch;
 
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
 
@@ -28,15 +29,16 @@ public record SubscriptionRoute(
     }
 
     public static SubscriptionRoute webSocket(
-            String command, String template, FieldSchema query, String about, SubscriptionSource source) {
-        return new SubscriptionRoute(Transport.WEB_SOCKET, command, template, query, about, ApiDialect.REST, source);
+            CommandSpec command, String template, FieldSchema query, String about, SubscriptionSource source) {
+        return new SubscriptionRoute(
+                Transport.WEB_SOCKET, command.name(), template, query, about, ApiDialect.REST, source);
     }
 
     /** Server-sent events, for clients that accept text/event-stream if the path has another answer too. */
     public static SubscriptionRoute events(
-            String command, String template, FieldSchema query, String about, SubscriptionSource source) {
+            CommandSpec command, String template, FieldSchema query, String about, SubscriptionSource source) {
         return new SubscriptionRoute(
-                Transport.SERVER_SENT_EVENTS, command, template, query, about, ApiDialect.REST, source);
+                Transport.SERVER_SENT_EVENTS, command.name(), template, query, about, ApiDialect.REST, source);
     }
 
     /** The same source at a path of the hivellm/synap-compatible API. */

@@ -4,67 +4,72 @@ import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
 
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
-import io.synap.protocol.command.Permission;
-import java.util.List;
 
 /** The commands on hashes. Immutable. */
 public final class HashDescriptors {
-    public static final List<CommandSpec> ALL = List.of(
-            write("set", "Sets fields, and returns how many were added.").redis("HSET", -4, KeySpec.ONE, DENYOOM, FAST),
-            write("mset", "Sets fields.").redis("HMSET", -4, KeySpec.ONE, DENYOOM, FAST),
-            write("setnx", "Sets a field that does not exist.").redis("HSETNX", 4, KeySpec.ONE, DENYOOM, FAST),
-            write("del", "Removes fields.").redis("HDEL", -3, KeySpec.ONE, FAST),
-            take("getdel", "Returns the values of fields and removes them.")
-                    .redis("HGETDEL", -5, KeySpec.ONE, FAST)
-                    .with(CommandTrait.RETURNS_DATA),
-            take("incrby", "Adds an integer to the value of a field.").redis("HINCRBY", 4, KeySpec.ONE, DENYOOM, FAST),
-            take("incrbyfloat", "Adds a decimal number to the value of a field.")
-                    .redis("HINCRBYFLOAT", 4, KeySpec.ONE, DENYOOM, FAST),
-            read("get", "Returns the value of a field.").redis("HGET", 3, KeySpec.ONE, FAST),
-            read("mget", "Returns the values of several fields.").redis("HMGET", -3, KeySpec.ONE, FAST),
-            read("exists", "Returns whether a field exists.").redis("HEXISTS", 3, KeySpec.ONE, FAST),
-            read("strlen", "Returns the length of the value of a field.").redis("HSTRLEN", 3, KeySpec.ONE, FAST),
-            read("len", "Returns the number of fields.").redis("HLEN", 2, KeySpec.ONE, FAST),
-            read("getall", "Returns all fields with their values.").redis("HGETALL", 2, KeySpec.ONE),
-            read("keys", "Returns all fields.").redis("HKEYS", 2, KeySpec.ONE),
-            read("vals", "Returns all values.").redis("HVALS", 2, KeySpec.ONE),
-            read("randfield", "Returns random fields.").redis("HRANDFIELD", -2, KeySpec.ONE),
-            read("scan", "Returns some fields with their values, and a cursor for more.")
-                    .redis("HSCAN", -3, KeySpec.ONE),
-            write("expire", "Lets fields expire after some seconds.").redis("HEXPIRE", -6, KeySpec.ONE, DENYOOM, FAST),
-            write("pexpire", "Lets fields expire after some milliseconds.")
-                    .redis("HPEXPIRE", -6, KeySpec.ONE, DENYOOM, FAST),
-            write("expireat", "Lets fields expire at a time in seconds.")
-                    .redis("HEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST),
-            write("pexpireat", "Lets fields expire at a time in milliseconds.")
-                    .redis("HPEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST),
-            write("persist", "Removes the deadlines of fields.").redis("HPERSIST", -5, KeySpec.ONE, FAST),
-            read("ttl", "Returns the seconds until fields expire.").redis("HTTL", -5, KeySpec.ONE, FAST),
-            read("pttl", "Returns the milliseconds until fields expire.").redis("HPTTL", -5, KeySpec.ONE, FAST),
-            read("expiretime", "Returns when fields expire, in seconds.").redis("HEXPIRETIME", -5, KeySpec.ONE, FAST),
-            read("pexpiretime", "Returns when fields expire, in milliseconds.")
-                    .redis("HPEXPIRETIME", -5, KeySpec.ONE, FAST),
-            take("getex", "Returns the values of fields and changes when they expire.")
-                    .redis("HGETEX", -5, KeySpec.ONE, FAST)
-                    .with(CommandTrait.RETURNS_DATA),
-            write("setex", "Sets fields and when they expire, if a condition holds.")
-                    .redis("HSETEX", -6, KeySpec.ONE, DENYOOM, FAST));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.HASH);
+
+    static final CommandSpec HSET = ALL.write("hash.set", "Sets fields, and returns how many were added.")
+            .redisOnly("HSET", -4, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HMSET =
+            ALL.write("hash.mset", "Sets fields.").redisOnly("HMSET", -4, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HSETNX = ALL.write("hash.setnx", "Sets a field that does not exist.")
+            .redisOnly("HSETNX", 4, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HDEL = ALL.write("hash.del", "Removes fields.").redisOnly("HDEL", -3, KeySpec.ONE, FAST);
+    static final CommandSpec HGETDEL = ALL.take("hash.getdel", "Returns the values of fields and removes them.")
+            .redisOnly("HGETDEL", -5, KeySpec.ONE, FAST);
+    static final CommandSpec HINCRBY = ALL.modify("hash.incrby", "Adds an integer to the value of a field.")
+            .redisOnly("HINCRBY", 4, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HINCRBYFLOAT = ALL.modify(
+                    "hash.incrbyfloat", "Adds a decimal number to the value of a field.")
+            .redisOnly("HINCRBYFLOAT", 4, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HGET =
+            ALL.read("hash.get", "Returns the value of a field.").redisOnly("HGET", 3, KeySpec.ONE, FAST);
+    static final CommandSpec HMGET =
+            ALL.read("hash.mget", "Returns the values of several fields.").redisOnly("HMGET", -3, KeySpec.ONE, FAST);
+    static final CommandSpec HEXISTS =
+            ALL.read("hash.exists", "Returns whether a field exists.").redisOnly("HEXISTS", 3, KeySpec.ONE, FAST);
+    static final CommandSpec HSTRLEN = ALL.read("hash.strlen", "Returns the length of the value of a field.")
+            .redisOnly("HSTRLEN", 3, KeySpec.ONE, FAST);
+    static final CommandSpec HLEN =
+            ALL.read("hash.len", "Returns the number of fields.").redisOnly("HLEN", 2, KeySpec.ONE, FAST);
+    static final CommandSpec HGETALL =
+            ALL.read("hash.getall", "Returns all fields with their values.").redisOnly("HGETALL", 2, KeySpec.ONE);
+    static final CommandSpec HKEYS =
+            ALL.read("hash.keys", "Returns all fields.").redisOnly("HKEYS", 2, KeySpec.ONE);
+    static final CommandSpec HVALS =
+            ALL.read("hash.vals", "Returns all values.").redisOnly("HVALS", 2, KeySpec.ONE);
+    static final CommandSpec HRANDFIELD =
+            ALL.read("hash.randfield", "Returns random fields.").redisOnly("HRANDFIELD", -2, KeySpec.ONE);
+    static final CommandSpec HSCAN = ALL.read(
+                    "hash.scan", "Returns some fields with their values, and a cursor for more.")
+            .redisOnly("HSCAN", -3, KeySpec.ONE);
+    static final CommandSpec HEXPIRE = ALL.write("hash.expire", "Lets fields expire after some seconds.")
+            .redisOnly("HEXPIRE", -6, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HPEXPIRE = ALL.write("hash.pexpire", "Lets fields expire after some milliseconds.")
+            .redisOnly("HPEXPIRE", -6, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HEXPIREAT = ALL.write("hash.expireat", "Lets fields expire at a time in seconds.")
+            .redisOnly("HEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HPEXPIREAT = ALL.write("hash.pexpireat", "Lets fields expire at a time in milliseconds.")
+            .redisOnly("HPEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec HPERSIST =
+            ALL.write("hash.persist", "Removes the deadlines of fields.").redisOnly("HPERSIST", -5, KeySpec.ONE, FAST);
+    static final CommandSpec HTTL =
+            ALL.read("hash.ttl", "Returns the seconds until fields expire.").redisOnly("HTTL", -5, KeySpec.ONE, FAST);
+    static final CommandSpec HPTTL = ALL.read("hash.pttl", "Returns the milliseconds until fields expire.")
+            .redisOnly("HPTTL", -5, KeySpec.ONE, FAST);
+    static final CommandSpec HEXPIRETIME = ALL.read("hash.expiretime", "Returns when fields expire, in seconds.")
+            .redisOnly("HEXPIRETIME", -5, KeySpec.ONE, FAST);
+    static final CommandSpec HPEXPIRETIME = ALL.read("hash.pexpiretime", "Returns when fields expire, in milliseconds.")
+            .redisOnly("HPEXPIRETIME", -5, KeySpec.ONE, FAST);
+    static final CommandSpec HGETEX = ALL.take(
+                    "hash.getex", "Returns the values of fields and changes when they expire.")
+            .redisOnly("HGETEX", -5, KeySpec.ONE, FAST);
+    static final CommandSpec HSETEX = ALL.write("hash.setex", "Sets fields and when they expire, if a condition holds.")
+            .redisOnly("HSETEX", -6, KeySpec.ONE, DENYOOM, FAST);
 
     private HashDescriptors() {}
-
-    private static CommandSpec write(String verb, String summary) {
-        return CommandSpec.write(CommandFamily.HASH, "hash." + verb, summary).unnamed();
-    }
-
-    /** A write that also returns or copies what is stored. */
-    private static CommandSpec take(String verb, String summary) {
-        return write(verb, summary).needs(Permission.READ, Permission.WRITE);
-    }
-
-    private static CommandSpec read(String verb, String summary) {
-        return CommandSpec.read(CommandFamily.HASH, "hash." + verb, summary).unnamed();
-    }
 }

@@ -30,33 +30,37 @@ final class RespHashCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("HSET", request -> request.reply().integer(set(request, 0)));
-        table.add("HSETNX", request -> request.reply().integer(set(request, CollectionOperationWriter.IF_ABSENT)));
-        table.add("HMSET", request -> {
+        table.add(HashDescriptors.HSET, request -> request.reply().integer(set(request, 0)));
+        table.add(
+                HashDescriptors.HSETNX,
+                request -> request.reply().integer(set(request, CollectionOperationWriter.IF_ABSENT)));
+        table.add(HashDescriptors.HMSET, request -> {
             set(request, 0);
             request.reply().ok();
         });
-        table.add("HDEL", request -> keys.remove(request, HASH, KeyspaceEventType.HDEL));
-        table.add("HINCRBY", locked(1, this::increment));
-        table.add("HINCRBYFLOAT", locked(1, this::incrementFloat));
-        table.add("HGET", locked(1, request -> value(request, read(request), 2)));
-        table.add("HMGET", locked(1, this::values));
-        table.add("HEXISTS", locked(1, request -> request.reply().integer(find(request, read(request), 2))));
-        table.add("HSTRLEN", locked(1, this::length));
+        table.add(HashDescriptors.HDEL, request -> keys.remove(request, HASH, KeyspaceEventType.HDEL));
+        table.add(HashDescriptors.HINCRBY, locked(1, this::increment));
+        table.add(HashDescriptors.HINCRBYFLOAT, locked(1, this::incrementFloat));
+        table.add(HashDescriptors.HGET, locked(1, request -> value(request, read(request), 2)));
+        table.add(HashDescriptors.HMGET, locked(1, this::values));
         table.add(
-                "HLEN",
+                HashDescriptors.HEXISTS,
+                locked(1, request -> request.reply().integer(find(request, read(request), 2))));
+        table.add(HashDescriptors.HSTRLEN, locked(1, this::length));
+        table.add(
+                HashDescriptors.HLEN,
                 locked(1, request -> request.reply().integer(read(request).size())));
-        table.add("HGETALL", locked(1, this::all));
-        table.add("HKEYS", locked(1, request -> each(request, ItemReplyFormat.MEMBER)));
-        table.add("HVALS", locked(1, request -> each(request, ItemReplyFormat.VALUE)));
+        table.add(HashDescriptors.HGETALL, locked(1, this::all));
+        table.add(HashDescriptors.HKEYS, locked(1, request -> each(request, ItemReplyFormat.MEMBER)));
+        table.add(HashDescriptors.HVALS, locked(1, request -> each(request, ItemReplyFormat.VALUE)));
         table.add(
-                "HRANDFIELD",
+                HashDescriptors.HRANDFIELD,
                 locked(
                         1,
                         request -> RespRandomMemberCommand.execute(
                                 keys, request, HASH, "WITHVALUES", ItemReplyFormat.FIELD_AND_VALUE)));
         table.add(
-                "HSCAN",
+                HashDescriptors.HSCAN,
                 locked(
                         1,
                         request -> RespCollectionScanCommand.execute(

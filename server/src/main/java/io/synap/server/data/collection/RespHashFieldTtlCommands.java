@@ -68,18 +68,18 @@ final class RespHashFieldTtlCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("HEXPIRE", locked(1, request -> expire(request, Option.EX)));
-        table.add("HPEXPIRE", locked(1, request -> expire(request, Option.PX)));
-        table.add("HEXPIREAT", locked(1, request -> expire(request, Option.EXAT)));
-        table.add("HPEXPIREAT", locked(1, request -> expire(request, Option.PXAT)));
-        table.add("HTTL", locked(1, request -> deadlines(request, Option.EX)));
-        table.add("HPTTL", locked(1, request -> deadlines(request, Option.PX)));
-        table.add("HEXPIRETIME", locked(1, request -> deadlines(request, Option.EXAT)));
-        table.add("HPEXPIRETIME", locked(1, request -> deadlines(request, Option.PXAT)));
-        table.add("HPERSIST", locked(1, this::persist));
-        table.add("HGETDEL", locked(1, this::getAndRemove));
-        table.add("HGETEX", locked(1, this::get));
-        table.add("HSETEX", locked(1, this::set));
+        table.add(HashDescriptors.HEXPIRE, locked(1, request -> expire(request, Option.EX)));
+        table.add(HashDescriptors.HPEXPIRE, locked(1, request -> expire(request, Option.PX)));
+        table.add(HashDescriptors.HEXPIREAT, locked(1, request -> expire(request, Option.EXAT)));
+        table.add(HashDescriptors.HPEXPIREAT, locked(1, request -> expire(request, Option.PXAT)));
+        table.add(HashDescriptors.HTTL, locked(1, request -> deadlines(request, Option.EX)));
+        table.add(HashDescriptors.HPTTL, locked(1, request -> deadlines(request, Option.PX)));
+        table.add(HashDescriptors.HEXPIRETIME, locked(1, request -> deadlines(request, Option.EXAT)));
+        table.add(HashDescriptors.HPEXPIRETIME, locked(1, request -> deadlines(request, Option.PXAT)));
+        table.add(HashDescriptors.HPERSIST, locked(1, this::persist));
+        table.add(HashDescriptors.HGETDEL, locked(1, this::getAndRemove));
+        table.add(HashDescriptors.HGETEX, locked(1, this::get));
+        table.add(HashDescriptors.HSETEX, locked(1, this::set));
     }
 
     /** The first field after {@code FIELDS count} at an argument, where each field has this many arguments. */

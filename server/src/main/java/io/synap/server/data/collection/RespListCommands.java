@@ -24,23 +24,23 @@ final class RespListCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("LPUSH", request -> push(request, true, 0));
-        table.add("RPUSH", request -> push(request, false, 0));
-        table.add("LPUSHX", request -> push(request, true, CollectionOperationWriter.IF_PRESENT));
-        table.add("RPUSHX", request -> push(request, false, CollectionOperationWriter.IF_PRESENT));
+        table.add(ListDescriptors.LPUSH, request -> push(request, true, 0));
+        table.add(ListDescriptors.RPUSH, request -> push(request, false, 0));
+        table.add(ListDescriptors.LPUSHX, request -> push(request, true, CollectionOperationWriter.IF_PRESENT));
+        table.add(ListDescriptors.RPUSHX, request -> push(request, false, CollectionOperationWriter.IF_PRESENT));
         table.add(
-                "LLEN",
+                ListDescriptors.LLEN,
                 locked(
                         1,
                         request -> request.reply()
                                 .integer(keys.read(request, 1, LIST).size())));
-        table.add("LINDEX", locked(1, this::get));
-        table.add("LSET", locked(1, this::set));
-        table.add("LRANGE", locked(1, this::range));
-        table.add("LTRIM", locked(1, this::trim));
-        table.add("LPOS", request -> request.run(new RespListSearchCommand.Positions(keys, request)));
-        table.add("LREM", request -> request.run(new RespListSearchCommand.Removal(keys, request)));
-        table.add("LINSERT", request -> request.run(new RespListSearchCommand.Insertion(keys, request)));
+        table.add(ListDescriptors.LINDEX, locked(1, this::get));
+        table.add(ListDescriptors.LSET, locked(1, this::set));
+        table.add(ListDescriptors.LRANGE, locked(1, this::range));
+        table.add(ListDescriptors.LTRIM, locked(1, this::trim));
+        table.add(ListDescriptors.LPOS, request -> request.run(new RespListSearchCommand.Positions(keys, request)));
+        table.add(ListDescriptors.LREM, request -> request.run(new RespListSearchCommand.Removal(keys, request)));
+        table.add(ListDescriptors.LINSERT, request -> request.run(new RespListSearchCommand.Insertion(keys, request)));
     }
 
     private void push(RespCommandContext request, boolean first, int options) {

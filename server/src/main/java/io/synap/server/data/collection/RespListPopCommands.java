@@ -21,19 +21,21 @@ final class RespListPopCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("LPOP", locked(1, request -> pop(request, true)));
-        table.add("RPOP", locked(1, request -> pop(request, false)));
-        table.add("BLPOP", request -> popOrWait(request, true));
-        table.add("BRPOP", request -> popOrWait(request, false));
-        table.add("LMPOP", request -> popSeveral(request, false));
-        table.add("BLMPOP", request -> popSeveral(request, true));
-        table.add("RPOPLPUSH", request -> move(request, false, true, MultiKeyPop.NO_WAIT));
+        table.add(ListDescriptors.LPOP, locked(1, request -> pop(request, true)));
+        table.add(ListDescriptors.RPOP, locked(1, request -> pop(request, false)));
+        table.add(ListDescriptors.BLPOP, request -> popOrWait(request, true));
+        table.add(ListDescriptors.BRPOP, request -> popOrWait(request, false));
+        table.add(ListDescriptors.LMPOP, request -> popSeveral(request, false));
+        table.add(ListDescriptors.BLMPOP, request -> popSeveral(request, true));
+        table.add(ListDescriptors.RPOPLPUSH, request -> move(request, false, true, MultiKeyPop.NO_WAIT));
         table.add(
-                "BRPOPLPUSH",
+                ListDescriptors.BRPOPLPUSH,
                 request -> move(request, false, true, CollectionArgumentParser.timeoutMillis(request, 3)));
-        table.add("LMOVE", request -> move(request, isLeft(request, 3), isLeft(request, 4), MultiKeyPop.NO_WAIT));
         table.add(
-                "BLMOVE",
+                ListDescriptors.LMOVE,
+                request -> move(request, isLeft(request, 3), isLeft(request, 4), MultiKeyPop.NO_WAIT));
+        table.add(
+                ListDescriptors.BLMOVE,
                 request -> move(
                         request,
                         isLeft(request, 3),

@@ -5,6 +5,7 @@ import static io.synap.server.data.collection.CollectionAccessor.locked;
 import static io.synap.server.data.collection.CollectionAccessor.write;
 
 import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -23,36 +24,40 @@ final class RespSetCommands {
 
     void register(RespCommandTable table) {
         RespCommandHandler pop = locked(1, this::pop);
-        table.add("SADD", this::add);
-        table.add("SREM", request -> keys.remove(request, SET, KeyspaceEventType.SREM));
-        table.add("SMOVE", locked(2, this::move));
-        table.add("SPOP", request -> {
+        table.add(SetDescriptors.SADD, this::add);
+        table.add(SetDescriptors.SREM, request -> keys.remove(request, SET, KeyspaceEventType.SREM));
+        table.add(SetDescriptors.SMOVE, locked(2, this::move));
+        table.add(SetDescriptors.SPOP, request -> {
             if (CollectionAccessor.hasLogSpace(request)) {
                 pop.execute(request);
             }
         });
         table.add(
-                "SCARD",
+                SetDescriptors.SCARD,
                 locked(1, request -> request.reply().integer(read(request).size())));
-        table.add("SISMEMBER", locked(1, request -> request.reply().integer(find(request, read(request), 2))));
-        table.add("SMISMEMBER", locked(1, this::areMembers));
-        table.add("SMEMBERS", locked(1, request -> all(request, read(request))));
         table.add(
-                "SRANDMEMBER",
+                SetDescriptors.SISMEMBER,
+                locked(1, request -> request.reply().integer(find(request, read(request), 2))));
+        table.add(SetDescriptors.SMISMEMBER, locked(1, this::areMembers));
+        table.add(SetDescriptors.SMEMBERS, locked(1, request -> all(request, read(request))));
+        table.add(
+                SetDescriptors.SRANDMEMBER,
                 locked(1, request -> RespRandomMemberCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER)));
         table.add(
-                "SSCAN",
+                SetDescriptors.SSCAN,
                 locked(
                         1,
                         request -> RespCollectionScanCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER)));
-        for (RespSetAlgebraCommand.Kind kind : RespSetAlgebraCommand.Kind.values()) {
-            table.add(
-                    kind.name(), request -> request.run(new RespSetAlgebraCommand(keys, kind, request.count() - 1, 0)));
-            table.add(
-                    kind + "STORE",
-                    request -> request.run(new RespSetAlgebraCommand(keys, kind, request.count() - 1, 1)));
-        }
-        table.add("SINTERCARD", this::countCommon);
+        addAlgebra(table, RespSetAlgebraCommand.Kind.SINTER, SetDescriptors.SINTER, SetDescriptors.SINTERSTORE);
+        addAlgebra(table, RespSetAlgebraCommand.Kind.SUNION, SetDescriptors.SUNION, SetDescriptors.SUNIONSTORE);
+        addAlgebra(table, RespSetAlgebraCommand.Kind.SDIFF, SetDescriptors.SDIFF, SetDescriptors.SDIFFSTORE);
+        table.add(SetDescriptors.SINTERCARD, this::countCommon);
+    }
+
+    private void addAlgebra(
+            RespCommandTable table, RespSetAlgebraCommand.Kind kind, CommandSpec read, CommandSpec store) {
+        table.add(read, request -> request.run(new RespSetAlgebraCommand(keys, kind, request.count() - 1, 0)));
+        table.add(store, request -> request.run(new RespSetAlgebraCommand(keys, kind, request.count() - 1, 1)));
     }
 
     private CollectionCursor read(RespCommandContext request) {

@@ -8,6 +8,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.rdb.RdbDumpPayload;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.kv.KeyDescriptors;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -37,8 +38,8 @@ public final class RespDumpCommands {
     }
 
     public void register(RespCommandTable table) {
-        table.resumable().add("DUMP", call -> call.run(new KeyDumpSerializer()));
-        table.add("RESTORE", this::restore);
+        table.resumable().add(KeyDescriptors.DUMP, call -> call.run(new KeyDumpSerializer()));
+        table.add(KeyDescriptors.RESTORE, this::restore);
     }
 
     private void restore(RespCommandContext call) {

@@ -31,12 +31,13 @@ final class ChangeFeedArguments {
     /** Reads families and patterns of names. */
     static ChangeFilter filter(CommandCall call) {
         Set<ChangedObjectType> families = EnumSet.noneOf(ChangedObjectType.class);
-        for (String name : texts(call.arguments(), ChangeFeedFields.FAMILIES.name(), ChangeFeedFields.FAMILY.name())) {
+        for (String name :
+                texts(call.arguments(), ChangeFeedDescriptors.FAMILIES.name(), ChangeFeedDescriptors.FAMILY.name())) {
             families.add(family(name));
         }
         return new ChangeFilter(
                 families,
-                patterns(texts(call.arguments(), ChangeFeedFields.MATCH.name())),
+                patterns(texts(call.arguments(), ChangeFeedDescriptors.MATCH.name())),
                 call.allowed().rights());
     }
 

@@ -1,46 +1,91 @@
 package io.synap.server.data.feed;
 
 import static io.synap.protocol.command.CommandFlag.LOADING;
+import static io.synap.protocol.command.CommonFields.CURSOR;
+import static io.synap.protocol.command.CommonFields.ENCODING;
 import static io.synap.protocol.command.CommonFields.LIMIT;
 import static io.synap.protocol.command.CommonFields.WAIT_MS;
 import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.Route.get;
-import static io.synap.server.data.feed.ChangeFeedFields.CHANGE;
-import static io.synap.server.data.feed.ChangeFeedFields.FAMILIES;
-import static io.synap.server.data.feed.ChangeFeedFields.FAMILY;
-import static io.synap.server.data.feed.ChangeFeedFields.FEED_CURSOR;
-import static io.synap.server.data.feed.ChangeFeedFields.MATCH;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.RateLimitClass;
-import java.util.List;
 
-/** The commands on the change feed. Immutable. */
+/** The commands and fields of the change feed. Immutable. */
 public final class ChangeFeedDescriptors {
-    public static final List<CommandSpec> ALL = List.of(
-            CommandSpec.read(CommandFamily.KV, "kv.watch", "Subscribes to the changes of a key."),
-            CommandSpec.read(CommandFamily.KV, "kv.unwatch", "Ends a subscription to a key.")
-                    .flagged(CommandFlag.LOADING),
-            changes("read", "Returns changes of what is stored, and can wait for them.")
-                    .takes(optional(FAMILY, FAMILIES, MATCH, LIMIT, WAIT_MS, FEED_CURSOR))
-                    .answers(pageOf(CHANGE, "The changes, in their order."))
-                    .with(CommandTrait.WAITS)
-                    .at(get("/api/v1/changes")
-                            .about("List the changes after a cursor in their order; with wait_ms, wait for a change."
-                                    + " Without a cursor the list starts now, with cursor=first at the oldest"
-                                    + " change; 410 if the changes after the cursor were removed.")
-                            .query(optional(FEED_CURSOR, FAMILY, MATCH, LIMIT, WAIT_MS))),
-            changes("subscribe", "Subscribes to the changes of what is stored."),
-            changes("unsubscribe", "Ends a subscription to changes.").flagged(LOADING));
+    static final Field FAMILY =
+            string("family", "Only these families, separated by commas: kv, queue, stream, topic, system.");
+    static final Field FAMILIES = array("families", STRING, "The same as family, as a list.");
+    static final Field MATCH = string("match", "Only names that match one of these globs, separated by commas.");
+    static final Field FEED_CURSOR =
+            CURSOR.about("Continue after this cursor, or first for the oldest change. Without it the feed starts now.");
+    static final Field KEYS = string("keys", "Keys or globs, separated by commas.");
+    static final Field FROM_VERSION =
+            integer("from_version", "Start after this version. Then keys must be one key without wildcards.");
+    static final FieldSchema FEED_QUERY = optional(FEED_CURSOR, FAMILY, MATCH);
+    static final FieldSchema WATCH_QUERY = FieldSchema.of(KEYS, optional(CURSOR, FROM_VERSION));
+    static final FieldSchema CHANGE = type(
+            "Change",
+            string("family", "The kind of data.").oneOf("kv", "queue", "stream", "topic", "system"),
+            string("operation", "What has happened, such as set, del, published or appended."),
+            optional(
+                    string("name", "The key, queue, room or topic."),
+                    string("name_base64", "The field as base64, if it is not UTF-8.")),
+            integer("shard", "The shard of the name."),
+            integer("sequence", "The position in the shard. For a key it is the version."),
+            integer("timestamp", "The time of the change."),
+            optional(
+                    string("value", "The value of the key after the change."),
+                    string("value_base64", "The field as base64, if it is not UTF-8."),
+                    ENCODING,
+                    integer("expires_at", "The time at which the key expires."),
+                    string("from", "The former name of a renamed key."),
+                    string("from_base64", "The field as base64, if it is not UTF-8."),
+                    string("to", "The new name of a renamed key."),
+                    string("to_base64", "The field as base64, if it is not UTF-8."),
+                    string("group", "The consumer group."),
+                    string("group_base64", "The field as base64, if it is not UTF-8."),
+                    integer("count", "The number of messages or events."),
+                    flag("truncated", "The value is left out, because it has more than 64 KiB or is a collection."),
+                    integer("value_bytes", "The length of a value that is left out."),
+                    flag("superseded", "The key has changed again, and a later change has the value."),
+                    string("value_type", "The type of a collection."),
+                    integer("database", "The database, if it is not 0.")));
+
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
+
+    static final CommandSpec KV_WATCH = ALL.read("kv.watch", "Subscribes to the changes of a key.");
+    static final CommandSpec KV_UNWATCH =
+            ALL.read("kv.unwatch", "Ends a subscription to a key.").flagged(CommandFlag.LOADING);
+    static final CommandSpec CHANGES_READ = changes("read", "Returns changes of what is stored, and can wait for them.")
+            .takes(optional(FAMILY, FAMILIES, MATCH, LIMIT, WAIT_MS, FEED_CURSOR))
+            .answers(pageOf(CHANGE, "The changes, in their order."))
+            .with(CommandTrait.WAITS)
+            .at(get("/api/v1/changes")
+                    .about("List the changes after a cursor in their order; with wait_ms, wait for a change."
+                            + " Without a cursor the list starts now, with cursor=first at the oldest"
+                            + " change; 410 if the changes after the cursor were removed.")
+                    .query(optional(FEED_CURSOR, FAMILY, MATCH, LIMIT, WAIT_MS)));
+    static final CommandSpec CHANGES_SUBSCRIBE = changes("subscribe", "Subscribes to the changes of what is stored.");
+    static final CommandSpec CHANGES_UNSUBSCRIBE =
+            changes("unsubscribe", "Ends a subscription to changes.").flagged(LOADING);
 
     private ChangeFeedDescriptors() {}
 
     private static CommandSpec changes(String verb, String summary) {
-        return CommandSpec.read(CommandFamily.SERVER, "changes." + verb, summary)
-                .counts(RateLimitClass.GENERAL);
+        return ALL.in(CommandFamily.SERVER).read("changes." + verb, summary).counts(RateLimitClass.GENERAL);
     }
 }

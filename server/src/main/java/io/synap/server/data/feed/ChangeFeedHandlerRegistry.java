@@ -33,27 +33,32 @@ public final class ChangeFeedHandlerRegistry {
         this.limits = limits;
         this.changes = new ChangeSubscriptionSource(feed, json);
         this.keys = new KeyWatchSubscriptionSource(feed, access, json);
-        registry.add("changes.read", this::read);
-        registry.add("changes.subscribe", call -> call.live().subscribe(call, changes));
-        registry.add("changes.unsubscribe", UnsubscribeHandlers::close);
-        registry.add("kv.watch", call -> call.live().subscribe(call, keys));
-        registry.add("kv.unwatch", UnsubscribeHandlers::close);
+        registry.add(ChangeFeedDescriptors.CHANGES_READ, this::read);
+        registry.add(
+                ChangeFeedDescriptors.CHANGES_SUBSCRIBE, call -> call.live().subscribe(call, changes));
+        registry.add(ChangeFeedDescriptors.CHANGES_UNSUBSCRIBE, UnsubscribeHandlers::close);
+        registry.add(ChangeFeedDescriptors.KV_WATCH, call -> call.live().subscribe(call, keys));
+        registry.add(ChangeFeedDescriptors.KV_UNWATCH, UnsubscribeHandlers::close);
     }
 
     /** The paths that open a subscription without a command. */
     public List<SubscriptionRoute> livePaths() {
-        FieldSchema feedQuery = ChangeFeedFields.FEED_QUERY;
-        FieldSchema keyQuery = ChangeFeedFields.WATCH_QUERY;
+        FieldSchema feedQuery = ChangeFeedDescriptors.FEED_QUERY;
+        FieldSchema keyQuery = ChangeFeedDescriptors.WATCH_QUERY;
         String feedAbout = "Changes of all families, as they come.";
         String keyAbout = "Changes of the keys that match, with their values, as they come.";
-        SubscriptionRoute watch = SubscriptionRoute.webSocket("kv.watch", "/ws/kv", keyQuery, keyAbout, keys);
+        SubscriptionRoute watch =
+                SubscriptionRoute.webSocket(ChangeFeedDescriptors.KV_WATCH, "/ws/kv", keyQuery, keyAbout, keys);
         return List.of(
-                SubscriptionRoute.webSocket("changes.subscribe", "/ws/changes", feedQuery, feedAbout, changes),
+                SubscriptionRoute.webSocket(
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, "/ws/changes", feedQuery, feedAbout, changes),
                 watch,
                 watch.published("/kv/ws", keyQuery),
-                SubscriptionRoute.events("changes.subscribe", CHANGES, feedQuery, feedAbout, changes),
-                SubscriptionRoute.events("changes.subscribe", CHANGES + "/live", feedQuery, feedAbout, changes),
-                SubscriptionRoute.events("kv.watch", "/api/v1/kv/live", keyQuery, keyAbout, keys));
+                SubscriptionRoute.events(
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, CHANGES, feedQuery, feedAbout, changes),
+                SubscriptionRoute.events(
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, CHANGES + "/live", feedQuery, feedAbout, changes),
+                SubscriptionRoute.events(ChangeFeedDescriptors.KV_WATCH, "/api/v1/kv/live", keyQuery, keyAbout, keys));
     }
 
     private void read(CommandCall call) {
@@ -67,7 +72,7 @@ public final class ChangeFeedHandlerRegistry {
             throw JsonObjectReader.invalid("'wait_ms' is negative");
         }
         ChangeFilter filter = ChangeFeedArguments.filter(call);
-        @Nullable String cursor = arguments.textOrNull(ChangeFeedFields.FEED_CURSOR);
+        @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
         ChangeFeedPosition from = ChangeFeedArguments.position(feed, cursor);
         if (wait == 0 && (cursor == null || cursor.isEmpty())) {
             // There can be no change yet. Clients start in this way.

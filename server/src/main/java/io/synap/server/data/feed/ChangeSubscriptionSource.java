@@ -19,7 +19,7 @@ final class ChangeSubscriptionSource implements SubscriptionSource {
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         ChangeFilter filter = ChangeFeedArguments.filter(call);
         ChangeFeedArguments.Start start =
-                ChangeFeedArguments.start(feed, call.arguments().textOrNull(ChangeFeedFields.FEED_CURSOR));
+                ChangeFeedArguments.start(feed, call.arguments().textOrNull(ChangeFeedDescriptors.FEED_CURSOR));
         return new ClientChangeSubscription(feed, start.position(), start.recovered(), filter, events, sink);
     }
 }

@@ -27,21 +27,21 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
 
     @Override
     public long shards(RequestParameters arguments) {
-        return ChangeFeedArguments.shards(ChangeFeedArguments.texts(arguments, ChangeFeedFields.KEYS.name()));
+        return ChangeFeedArguments.shards(ChangeFeedArguments.texts(arguments, ChangeFeedDescriptors.KEYS.name()));
     }
 
     @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         RequestParameters arguments = call.arguments();
-        List<String> keys = ChangeFeedArguments.texts(arguments, ChangeFeedFields.KEYS.name());
+        List<String> keys = ChangeFeedArguments.texts(arguments, ChangeFeedDescriptors.KEYS.name());
         ChangeFilter filter = ChangeFeedArguments.keys(call, keys);
         long shards = ChangeFeedArguments.shards(keys);
         access.ensureServed(shards);
-        @Nullable String cursor = arguments.textOrNull(ChangeFeedFields.FEED_CURSOR);
+        @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
         // A client that reconnects with a cursor may still have the first version in its path.
-        boolean versioned = arguments.has(ChangeFeedFields.FROM_VERSION) && cursor == null;
+        boolean versioned = arguments.has(ChangeFeedDescriptors.FROM_VERSION) && cursor == null;
         ChangeFeedArguments.Start start = versioned
-                ? ChangeFeedArguments.after(feed, keys, arguments.integer(ChangeFeedFields.FROM_VERSION))
+                ? ChangeFeedArguments.after(feed, keys, arguments.integer(ChangeFeedDescriptors.FROM_VERSION))
                 : ChangeFeedArguments.start(feed, cursor);
         ChangeEventCache form = call.dialect() == ApiDialect.SHORT ? compat : events;
         if (hasMovedSince(start, shards)) {

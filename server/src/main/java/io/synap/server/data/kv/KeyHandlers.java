@@ -26,27 +26,27 @@ final class KeyHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("kv.del", this::delete)
-                .add("kv.unlink", this::delete)
-                .add("kv.mdel", this::deleteAll)
-                .add("kv.exists", this::exists)
-                .add("kv.touch", this::touch)
-                .add("kv.expire", call -> expire(call, TtlArgumentParser.required(call.payload())))
-                .add("kv.expireat", call -> expire(call, TtlArgumentParser.required(call.payload())))
-                .add("kv.pexpire", call -> expire(call, TtlArgumentParser.inMillis(call.payload())))
-                .add("kv.pexpireat", call -> expire(call, TtlArgumentParser.inMillis(call.payload())))
-                .add("kv.persist", this::persist)
-                .add("kv.ttl", this::deadline)
-                .add("kv.pttl", this::deadline)
-                .add("kv.expiretime", this::deadline)
-                .add("kv.pexpiretime", this::deadline)
-                .add("key.type", this::type)
-                .add("key.exists", this::exists)
-                .add("key.rename", call -> rename(call, false))
-                .add("key.renamenx", call -> rename(call, true))
-                .add("key.copy", this::copy)
-                .add("key.randomkey", replies::randomKey)
-                .add("memory.usage", this::usage);
+        registry.add(KeyDescriptors.DEL, this::delete)
+                .add(KeyDescriptors.UNLINK, this::delete)
+                .add(KeyDescriptors.MDEL, this::deleteAll)
+                .add(KeyDescriptors.EXISTS, this::exists)
+                .add(KeyDescriptors.TOUCH, this::touch)
+                .add(KeyDescriptors.EXPIRE, call -> expire(call, TtlArgumentParser.required(call.payload())))
+                .add(KeyDescriptors.EXPIREAT, call -> expire(call, TtlArgumentParser.required(call.payload())))
+                .add(KeyDescriptors.PEXPIRE, call -> expire(call, TtlArgumentParser.inMillis(call.payload())))
+                .add(KeyDescriptors.PEXPIREAT, call -> expire(call, TtlArgumentParser.inMillis(call.payload())))
+                .add(KeyDescriptors.PERSIST, this::persist)
+                .add(KeyDescriptors.TTL, this::deadline)
+                .add(KeyDescriptors.PTTL, this::deadline)
+                .add(KeyDescriptors.EXPIRETIME, this::deadline)
+                .add(KeyDescriptors.PEXPIRETIME, this::deadline)
+                .add(KeyDescriptors.KEY_TYPE, this::type)
+                .add(KeyDescriptors.KEY_EXISTS, this::exists)
+                .add(KeyDescriptors.KEY_RENAME, call -> rename(call, false))
+                .add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true))
+                .add(KeyDescriptors.KEY_COPY, this::copy)
+                .add(KeyDescriptors.KEY_RANDOMKEY, replies::randomKey)
+                .add(KeyDescriptors.MEMORY_USAGE, this::usage);
     }
 
     /** Deletes a key; with {@code if_version} only if the key has that version. */

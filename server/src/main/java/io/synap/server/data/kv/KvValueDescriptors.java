@@ -24,7 +24,6 @@ import static io.synap.server.data.kv.KvFields.DELTA;
 import static io.synap.server.data.kv.KvFields.ENCODED_VALUE;
 import static io.synap.server.data.kv.KvFields.END;
 import static io.synap.server.data.kv.KvFields.EXPIRE_AT_MS;
-import static io.synap.server.data.kv.KvFields.GET;
 import static io.synap.server.data.kv.KvFields.IF_VERSION;
 import static io.synap.server.data.kv.KvFields.INCREMENTED;
 import static io.synap.server.data.kv.KvFields.KEEP_TTL;
@@ -56,14 +55,12 @@ import static io.synap.server.data.kv.KvFields.WITH_VERSION;
 import static io.synap.server.data.kv.KvFields.XX;
 
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
-import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
 /** The commands on the values of keys. Immutable. */
 public final class KvValueDescriptors {
@@ -79,8 +76,8 @@ public final class KvValueDescriptors {
             .body(Route.Body.RAW)
             .withPreconditions()
             .about("Set a value: the body as it is, or a JSON object.")
-            .query(optional(RAW, TTL, TTL_MS, EXPIRE_AT_MS, NX, XX, KEEP_TTL, GET))
-            .reads(NEW_VALUE, optional(TTL, TTL_MS, EXPIRE_AT_MS, NX, XX, KEEP_TTL, GET, IF_VERSION))
+            .query(optional(RAW, TTL, TTL_MS, EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET))
+            .reads(NEW_VALUE, optional(TTL, TTL_MS, EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET, IF_VERSION))
             .answers(
                     optional(KEY, KEY_BASE64),
                     VERSION,
@@ -118,172 +115,128 @@ public final class KvValueDescriptors {
             .about("Return a part of a value. Both ends are included; a negative index counts from the end.")
             .answers(ENCODED_VALUE);
 
-    public static final List<CommandSpec> ALL = List.of(
-            read("get", "Returns the value of a key.")
-                    .takes(optional(TYPE, WITH_VERSION))
-                    .redis("GET", 2, KeySpec.ONE, FAST)
-                    .answers(BARE_RESULT)
-                    .at(GET_ROUTE)
-                    .at(get("/kv/get/{key}")
-                            .compatible()
-                            .about("Return a value as a string, or as numbers with type=bytes.")),
-            write("set", "Sets a key, if its condition holds.")
-                    .takes(SET_ARGUMENTS)
-                    .answers(SET_RESULT)
-                    .redis("SET", -3, KeySpec.ONE, DENYOOM)
-                    .at(PUT_ROUTE)
-                    .at(post("/kv/set").compatible()),
-            write("setnx", "Sets a key that does not exist.")
-                    .takes(SET_ARGUMENTS)
-                    .answers(SET_RESULT)
-                    .redis("SETNX", 3, KeySpec.ONE, DENYOOM, FAST)
-                    .countedAs("set"),
-            write("setex", "Sets a key that expires after some seconds.")
-                    .takes(SET_ARGUMENTS)
-                    .answers(SET_RESULT)
-                    .redis("SETEX", 4, KeySpec.ONE, DENYOOM)
-                    .countedAs("set"),
-            write("psetex", "Sets a key that expires after some milliseconds.")
-                    .takes(SET_ARGUMENTS)
-                    .answers(SET_RESULT)
-                    .redis("PSETEX", 4, KeySpec.ONE, DENYOOM)
-                    .countedAs("set"),
-            write("getset", "Sets a key and returns its old value.")
-                    .takes(NEW_VALUE)
-                    .needs(Permission.READ, Permission.WRITE)
-                    .redis("GETSET", 3, KeySpec.ONE, DENYOOM, FAST)
-                    .answers(BARE_RESULT)
-                    .with(CommandTrait.RETURNS_DATA)
-                    .at(GETSET_ROUTE)
-                    .at(post("/kv/{key}/getset").compatible()),
-            write("getdel", "Returns a value and removes the key.")
-                    .needs(Permission.READ, Permission.WRITE)
-                    .redis("GETDEL", 2, KeySpec.ONE, FAST)
-                    .countedAs("getset")
-                    .with(CommandTrait.RETURNS_DATA)
-                    .at(GETDEL_ROUTE),
-            write("getex", "Returns a value and changes when the key expires.")
-                    .takes(DEADLINE, optional(PERSIST, TYPE, WITH_VERSION))
-                    .needs(Permission.READ, Permission.WRITE)
-                    .redis("GETEX", -2, KeySpec.ONE, FAST)
-                    .retried(RetrySafety.FREELY)
-                    .countedAs("getset")
-                    .with(CommandTrait.RETURNS_DATA),
-            CommandSpec.read(CommandFamily.KV, "kv.mget", "Returns the values of several keys.")
-                    .takes(KEYS)
-                    .answers(array("values", ANY, "The value of each key; null if it is absent."))
-                    .of(ResourceKind.KEY, KEYS)
-                    .redis("MGET", -2, KeySpec.ALL, FAST)
-                    .at(MGET_ROUTE),
-            CommandSpec.write(CommandFamily.KV, "kv.mset", "Sets several keys in one step.")
-                    .takes(PAIRS)
-                    .answers(SUCCESS)
-                    .of(ResourceKind.KEY, PAIRS)
-                    .retried(RetrySafety.IN_SESSION)
-                    .redis("MSET", -3, KeySpec.EVERY_SECOND, DENYOOM)
-                    .at(MSET_ROUTE),
-            CommandSpec.write(CommandFamily.KV, "kv.msetnx", "Sets several keys if none of them exists.")
-                    .takes(PAIRS)
-                    .answers(SUCCESS)
-                    .of(ResourceKind.KEY, PAIRS)
-                    .retried(RetrySafety.IN_SESSION)
-                    .redis("MSETNX", -3, KeySpec.EVERY_SECOND, DENYOOM)
-                    .countedAs("mset")
-                    .at(MSETNX_ROUTE)
-                    .at(post("/kv/msetnx").compatible()),
-            write("append", "Appends to a value.")
-                    .takes(NEW_VALUE)
-                    .answers(LENGTH, VERSION)
-                    .redis("APPEND", 3, KeySpec.ONE, DENYOOM, FAST)
-                    .at(post("/api/v1/kv/{key}/append"))
-                    .at(post("/kv/{key}/append").compatible()),
-            read("strlen", "Returns the length of a value.")
-                    .answers(LENGTH)
-                    .redis("STRLEN", 2, KeySpec.ONE, FAST)
-                    .at(get("/api/v1/kv/{key}/strlen")
-                            .about("Return the length of a value in bytes; 0 if the key is absent."))
-                    .at(get("/kv/{key}/strlen").compatible()),
-            read("getrange", "Returns a part of a value.")
-                    .takes(START, END)
-                    .redis("GETRANGE", 4, KeySpec.ONE)
-                    .answers(BARE_RESULT)
-                    .at(GETRANGE_ROUTE)
-                    .at(get("/kv/{key}/getrange").compatible()),
-            read("substr", "Returns a part of a value; the older name of GETRANGE.")
-                    .takes(START, END)
-                    .redis("SUBSTR", 4, KeySpec.ONE)
-                    .countedAs("getrange"),
-            write("setrange", "Overwrites a part of a value.")
-                    .takes(OFFSET, NEW_VALUE)
-                    .answers(LENGTH, VERSION)
-                    .redis("SETRANGE", 4, KeySpec.ONE, DENYOOM)
-                    .at(post("/api/v1/kv/{key}/setrange"))
-                    .at(post("/kv/{key}/setrange").compatible()),
-            write("incr", "Adds one to an integer.")
-                    .takes(optional(AMOUNT, DELTA))
-                    .answers(INCREMENTED)
-                    .needs(Permission.READ, Permission.WRITE)
-                    .redis("INCR", 2, KeySpec.ONE, DENYOOM, FAST),
-            write("decr", "Subtracts one from an integer.")
-                    .takes(optional(AMOUNT, DELTA))
-                    .answers(INCREMENTED)
-                    .needs(Permission.READ, Permission.WRITE)
-                    .redis("DECR", 2, KeySpec.ONE, DENYOOM, FAST)
-                    .countedAs("incr"),
-            write("incrby", "Adds to an integer.")
-                    .takes(AMOUNT)
-                    .answers(INCREMENTED)
-                    .needs(Permission.READ, Permission.WRITE)
-                    .redis("INCRBY", 3, KeySpec.ONE, DENYOOM, FAST)
-                    .countedAs("incr")
-                    .at(post("/api/v1/kv/{key}/incr")
-                            .about("Add to an integer.")
-                            .reads(optional(AMOUNT))),
-            write("decrby", "Subtracts from an integer.")
-                    .takes(AMOUNT)
-                    .answers(INCREMENTED)
-                    .needs(Permission.READ, Permission.WRITE)
-                    .redis("DECRBY", 3, KeySpec.ONE, DENYOOM, FAST)
-                    .countedAs("incr"),
-            write("incrbyfloat", "Adds to a decimal number.")
-                    .takes(DECIMAL_AMOUNT)
-                    .answers(TEXT_VALUE, VERSION)
-                    .needs(Permission.READ, Permission.WRITE)
-                    .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
-                    .countedAs("incrfloat")
-                    .at(post("/api/v1/kv/{key}/incrbyfloat")
-                            .about("Add to a decimal number; answered as text, exactly.")),
-            CommandSpec.write(CommandFamily.KV, "limit.take", "Takes from a rate limiter, if enough is left.")
-                    .of(ResourceKind.KEY, KEY)
-                    .takes(RATE, optional(PERIOD_MS, BURST, QUANTITY))
-                    .answers(
-                            flag("allowed", "Whether enough was left. If not, nothing was taken."),
-                            integer("limit", "How many are allowed at once."),
-                            integer("remaining", "How many are still allowed now."),
-                            integer(
-                                    "retry_after_ms",
-                                    "The time until this quantity is allowed; 0 if it was, -1 if it is more than"
-                                            + " limit."),
-                            integer("reset_after_ms", "The time until remaining is limit again."))
-                    .needs(Permission.READ, Permission.WRITE)
-                    .retried(RetrySafety.IN_SESSION)
-                    .redis("CL.THROTTLE", -5, KeySpec.ONE, DENYOOM, FAST)
-                    .at(post("/api/v1/limit/{key}/take")
-                            .about("Take from a rate limiter; the answer says whether enough was left.")));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
+    private static final CommandGroup ON_KEY = ALL.of(ResourceKind.KEY, KEY);
+    private static final CommandGroup RETRIED = ON_KEY.each(command -> command.retried(RetrySafety.IN_SESSION));
+
+    static final CommandSpec GET = ON_KEY.read("kv.get", "Returns the value of a key.")
+            .takes(optional(TYPE, WITH_VERSION))
+            .redis("GET", 2, KeySpec.ONE, FAST)
+            .answers(BARE_RESULT)
+            .at(GET_ROUTE)
+            .at(get("/kv/get/{key}").compatible().about("Return a value as a string, or as numbers with type=bytes."));
+    static final CommandSpec SET = RETRIED.write("kv.set", "Sets a key, if its condition holds.")
+            .takes(SET_ARGUMENTS)
+            .answers(SET_RESULT)
+            .redis("SET", -3, KeySpec.ONE, DENYOOM)
+            .at(PUT_ROUTE)
+            .at(post("/kv/set").compatible());
+    static final CommandSpec SETNX = RETRIED.write("kv.setnx", "Sets a key that does not exist.")
+            .variantOf(SET)
+            .redis("SETNX", 3, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec SETEX = RETRIED.write("kv.setex", "Sets a key that expires after some seconds.")
+            .variantOf(SET)
+            .redis("SETEX", 4, KeySpec.ONE, DENYOOM);
+    static final CommandSpec PSETEX = RETRIED.write("kv.psetex", "Sets a key that expires after some milliseconds.")
+            .variantOf(SET)
+            .redis("PSETEX", 4, KeySpec.ONE, DENYOOM);
+    static final CommandSpec GETSET = RETRIED.take("kv.getset", "Sets a key and returns its old value.")
+            .takes(NEW_VALUE)
+            .redis("GETSET", 3, KeySpec.ONE, DENYOOM, FAST)
+            .answers(BARE_RESULT)
+            .at(GETSET_ROUTE)
+            .at(post("/kv/{key}/getset").compatible());
+    static final CommandSpec GETDEL = RETRIED.take("kv.getdel", "Returns a value and removes the key.")
+            .redis("GETDEL", 2, KeySpec.ONE, FAST)
+            .countedAs("getset")
+            .at(GETDEL_ROUTE);
+    static final CommandSpec GETEX = ON_KEY.take("kv.getex", "Returns a value and changes when the key expires.")
+            .takes(DEADLINE, optional(PERSIST, TYPE, WITH_VERSION))
+            .redis("GETEX", -2, KeySpec.ONE, FAST)
+            .retried(RetrySafety.FREELY)
+            .countedAs("getset");
+    static final CommandSpec MGET = ALL.read("kv.mget", "Returns the values of several keys.")
+            .takes(KEYS)
+            .answers(array("values", ANY, "The value of each key; null if it is absent."))
+            .of(ResourceKind.KEY, KEYS)
+            .redis("MGET", -2, KeySpec.ALL, FAST)
+            .at(MGET_ROUTE);
+    static final CommandSpec MSET = ALL.write("kv.mset", "Sets several keys in one step.")
+            .takes(PAIRS)
+            .answers(SUCCESS)
+            .of(ResourceKind.KEY, PAIRS)
+            .retried(RetrySafety.IN_SESSION)
+            .redis("MSET", -3, KeySpec.EVERY_SECOND, DENYOOM)
+            .at(MSET_ROUTE);
+    static final CommandSpec MSETNX = ALL.write("kv.msetnx", "Sets several keys if none of them exists.")
+            .variantOf(MSET)
+            .of(ResourceKind.KEY, PAIRS)
+            .retried(RetrySafety.IN_SESSION)
+            .redis("MSETNX", -3, KeySpec.EVERY_SECOND, DENYOOM)
+            .at(MSETNX_ROUTE)
+            .at(post("/kv/msetnx").compatible());
+    static final CommandSpec APPEND = RETRIED.write("kv.append", "Appends to a value.")
+            .takes(NEW_VALUE)
+            .answers(LENGTH, VERSION)
+            .redis("APPEND", 3, KeySpec.ONE, DENYOOM, FAST)
+            .at(post("/api/v1/kv/{key}/append"))
+            .at(post("/kv/{key}/append").compatible());
+    static final CommandSpec STRLEN = ON_KEY.read("kv.strlen", "Returns the length of a value.")
+            .answers(LENGTH)
+            .redis("STRLEN", 2, KeySpec.ONE, FAST)
+            .at(get("/api/v1/kv/{key}/strlen").about("Return the length of a value in bytes; 0 if the key is absent."))
+            .at(get("/kv/{key}/strlen").compatible());
+    static final CommandSpec GETRANGE = ON_KEY.read("kv.getrange", "Returns a part of a value.")
+            .takes(START, END)
+            .redis("GETRANGE", 4, KeySpec.ONE)
+            .answers(BARE_RESULT)
+            .at(GETRANGE_ROUTE)
+            .at(get("/kv/{key}/getrange").compatible());
+    static final CommandSpec SUBSTR = ON_KEY.read("kv.substr", "Returns a part of a value; the older name of GETRANGE.")
+            .takes(START, END)
+            .redis("SUBSTR", 4, KeySpec.ONE)
+            .countedAs("getrange");
+    static final CommandSpec SETRANGE = RETRIED.write("kv.setrange", "Overwrites a part of a value.")
+            .takes(OFFSET, NEW_VALUE)
+            .answers(LENGTH, VERSION)
+            .redis("SETRANGE", 4, KeySpec.ONE, DENYOOM)
+            .at(post("/api/v1/kv/{key}/setrange"))
+            .at(post("/kv/{key}/setrange").compatible());
+    static final CommandSpec INCR = RETRIED.modify("kv.incr", "Adds one to an integer.")
+            .takes(optional(AMOUNT, DELTA))
+            .answers(INCREMENTED)
+            .redis("INCR", 2, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec DECR = RETRIED.modify("kv.decr", "Subtracts one from an integer.")
+            .variantOf(INCR)
+            .redis("DECR", 2, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec INCRBY = RETRIED.modify("kv.incrby", "Adds to an integer.")
+            .takes(AMOUNT)
+            .answers(INCREMENTED)
+            .redis("INCRBY", 3, KeySpec.ONE, DENYOOM, FAST)
+            .countedAs("incr")
+            .at(post("/api/v1/kv/{key}/incr").about("Add to an integer.").reads(optional(AMOUNT)));
+    static final CommandSpec DECRBY = RETRIED.modify("kv.decrby", "Subtracts from an integer.")
+            .variantOf(INCRBY)
+            .redis("DECRBY", 3, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec INCRBYFLOAT = RETRIED.modify("kv.incrbyfloat", "Adds to a decimal number.")
+            .takes(DECIMAL_AMOUNT)
+            .answers(TEXT_VALUE, VERSION)
+            .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
+            .countedAs("incrfloat")
+            .at(post("/api/v1/kv/{key}/incrbyfloat").about("Add to a decimal number; answered as text, exactly."));
+    static final CommandSpec LIMIT_TAKE = RETRIED.modify("limit.take", "Takes from a rate limiter, if enough is left.")
+            .takes(RATE, optional(PERIOD_MS, BURST, QUANTITY))
+            .answers(
+                    flag("allowed", "Whether enough was left. If not, nothing was taken."),
+                    integer("limit", "How many are allowed at once."),
+                    integer("remaining", "How many are still allowed now."),
+                    integer(
+                            "retry_after_ms",
+                            "The time until this quantity is allowed; 0 if it was, -1 if it is more than" + " limit."),
+                    integer("reset_after_ms", "The time until remaining is limit again."))
+            .redis("CL.THROTTLE", -5, KeySpec.ONE, DENYOOM, FAST)
+            .at(post("/api/v1/limit/{key}/take")
+                    .about("Take from a rate limiter; the answer says whether enough was left."));
 
     private KvValueDescriptors() {}
-
-    private static CommandSpec read(String verb, String summary) {
-        return all(verb, summary).of(ResourceKind.KEY, KEY);
-    }
-
-    private static CommandSpec all(String verb, String summary) {
-        return CommandSpec.read(CommandFamily.KV, "kv." + verb, summary);
-    }
-
-    private static CommandSpec write(String verb, String summary) {
-        return CommandSpec.write(CommandFamily.KV, "kv." + verb, summary)
-                .of(ResourceKind.KEY, KEY)
-                .retried(RetrySafety.IN_SESSION);
-    }
 }

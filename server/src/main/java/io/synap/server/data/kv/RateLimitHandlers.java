@@ -16,7 +16,7 @@ final class RateLimitHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("limit.take", this::take);
+        registry.add(KvValueDescriptors.LIMIT_TAKE, this::take);
     }
 
     private void take(CommandCall call) {

@@ -16,13 +16,13 @@ final class RespDatabaseCommands {
 
     void register(RespCommandTable table) {
         table.add(
-                "DBSIZE",
+                KeyDescriptors.DBSIZE,
                 call -> call.reply().integer(databases.size(call.allowed().rights())));
-        table.add("FLUSHALL", call -> flush(call, 0, EncodedOperation.DATABASES - 1));
+        table.add(KeyDescriptors.FLUSHALL, call -> flush(call, 0, EncodedOperation.DATABASES - 1));
         table.add(
-                "FLUSHDB",
+                KeyDescriptors.FLUSHDB,
                 call -> flush(call, call.access().database(), call.access().database()));
-        table.add("SWAPDB", this::swap);
+        table.add(KeyDescriptors.SWAPDB, this::swap);
     }
 
     private void flush(RespCommandContext call, int first, int last) {

@@ -30,25 +30,27 @@ final class RespKeyCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("DEL", this::delete);
-        table.add("UNLINK", this::delete);
-        table.add("EXISTS", call -> countPresent(call, false));
-        table.add("TOUCH", call -> countPresent(call, true));
-        table.add("TYPE", call -> call.reply().simple(RespKeyReader.type(call, 1)));
-        table.add("RENAME", call -> rename(call, false));
-        table.add("RENAMENX", call -> rename(call, true));
-        table.add("COPY", this::copy);
-        table.add("MOVE", call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.smallInteger(2)), false));
-        table.add("EXPIRE", call -> expire(call, ExpiryOption.EX));
-        table.add("PEXPIRE", call -> expire(call, ExpiryOption.PX));
-        table.add("EXPIREAT", call -> expire(call, ExpiryOption.EXAT));
-        table.add("PEXPIREAT", call -> expire(call, ExpiryOption.PXAT));
-        table.add("EXPIRETIME", call -> replyDeadline(call, false, 1000));
-        table.add("PEXPIRETIME", call -> replyDeadline(call, false, 1));
-        table.add("TTL", call -> replyDeadline(call, true, 1000));
-        table.add("PTTL", call -> replyDeadline(call, true, 1));
+        table.add(KeyDescriptors.DEL, this::delete);
+        table.add(KeyDescriptors.UNLINK, this::delete);
+        table.add(KeyDescriptors.EXISTS, call -> countPresent(call, false));
+        table.add(KeyDescriptors.TOUCH, call -> countPresent(call, true));
+        table.add(KeyDescriptors.KEY_TYPE, call -> call.reply().simple(RespKeyReader.type(call, 1)));
+        table.add(KeyDescriptors.KEY_RENAME, call -> rename(call, false));
+        table.add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true));
+        table.add(KeyDescriptors.KEY_COPY, this::copy);
         table.add(
-                "PERSIST",
+                KeyDescriptors.MOVE,
+                call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.smallInteger(2)), false));
+        table.add(KeyDescriptors.EXPIRE, call -> expire(call, ExpiryOption.EX));
+        table.add(KeyDescriptors.PEXPIRE, call -> expire(call, ExpiryOption.PX));
+        table.add(KeyDescriptors.EXPIREAT, call -> expire(call, ExpiryOption.EXAT));
+        table.add(KeyDescriptors.PEXPIREAT, call -> expire(call, ExpiryOption.PXAT));
+        table.add(KeyDescriptors.EXPIRETIME, call -> replyDeadline(call, false, 1000));
+        table.add(KeyDescriptors.PEXPIRETIME, call -> replyDeadline(call, false, 1));
+        table.add(KeyDescriptors.TTL, call -> replyDeadline(call, true, 1000));
+        table.add(KeyDescriptors.PTTL, call -> replyDeadline(call, true, 1));
+        table.add(
+                KeyDescriptors.PERSIST,
                 call -> call.reply().integer(kv.persist(call.nameAt(1)).applied()));
     }
 

@@ -26,9 +26,9 @@ final class RespKeyspaceCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("SCAN", RespKeyspaceCommands::scan);
-        table.add("KEYS", RespKeysCommand::execute);
-        table.add("RANDOMKEY", this::randomKey);
+        table.add(KeyDescriptors.SCAN, RespKeyspaceCommands::scan);
+        table.add(KeyDescriptors.KEYS, RespKeysCommand::execute);
+        table.add(KeyDescriptors.KEY_RANDOMKEY, this::randomKey);
     }
 
     private static void scan(RespCommandContext call) {

@@ -20,7 +20,7 @@ public final class RespObjectCommands {
 
     void register(RespCommandTable table) {
         table.add(
-                "OBJECT",
+                KeyDescriptors.OBJECT,
                 new SubcommandDispatcher("OBJECT")
                         .add("ENCODING", 3, "Return how the value of a key is kept.", RespObjectCommands::encoding)
                         .add("FREQ", 3, "Return the access frequency of a key.", RespObjectCommands::frequency)

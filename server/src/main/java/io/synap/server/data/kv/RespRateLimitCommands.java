@@ -17,7 +17,7 @@ final class RespRateLimitCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("CL.THROTTLE", this::take);
+        table.add(KvValueDescriptors.LIMIT_TAKE, this::take);
     }
 
     private void take(RespCommandContext call) {

@@ -26,20 +26,20 @@ final class RespStringCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("GET", RespStringCommands::get);
-        table.add("MGET", RespStringCommands::getAll);
-        table.add("MSET", call -> setAll(call, false));
-        table.add("MSETNX", call -> setAll(call, true));
-        table.add("APPEND", this::append);
-        table.add("STRLEN", RespStringCommands::strlen);
-        table.add("GETRANGE", RespStringCommands::getRange);
-        table.add("SUBSTR", RespStringCommands::getRange);
-        table.add("SETRANGE", this::setRange);
-        table.add("INCR", call -> increment(call, 1));
-        table.add("DECR", call -> increment(call, -1));
-        table.add("INCRBY", call -> increment(call, call.integer(2)));
-        table.add("DECRBY", this::decrementBy);
-        table.add("INCRBYFLOAT", this::incrementFloat);
+        table.add(KvValueDescriptors.GET, RespStringCommands::get);
+        table.add(KvValueDescriptors.MGET, RespStringCommands::getAll);
+        table.add(KvValueDescriptors.MSET, call -> setAll(call, false));
+        table.add(KvValueDescriptors.MSETNX, call -> setAll(call, true));
+        table.add(KvValueDescriptors.APPEND, this::append);
+        table.add(KvValueDescriptors.STRLEN, RespStringCommands::strlen);
+        table.add(KvValueDescriptors.GETRANGE, RespStringCommands::getRange);
+        table.add(KvValueDescriptors.SUBSTR, RespStringCommands::getRange);
+        table.add(KvValueDescriptors.SETRANGE, this::setRange);
+        table.add(KvValueDescriptors.INCR, call -> increment(call, 1));
+        table.add(KvValueDescriptors.DECR, call -> increment(call, -1));
+        table.add(KvValueDescriptors.INCRBY, call -> increment(call, call.integer(2)));
+        table.add(KvValueDescriptors.DECRBY, this::decrementBy);
+        table.add(KvValueDescriptors.INCRBYFLOAT, this::incrementFloat);
     }
 
     private static void get(RespCommandContext call) {

@@ -33,13 +33,13 @@ final class RespStringSetCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("SET", this::set);
-        table.add("SETNX", this::setIfAbsent);
-        table.add("SETEX", call -> setFor(call, ExpiryOption.EX));
-        table.add("PSETEX", call -> setFor(call, ExpiryOption.PX));
-        table.add("GETSET", this::getAndSet);
-        table.add("GETDEL", this::getAndDelete);
-        table.add("GETEX", this::getAndExpire);
+        table.add(KvValueDescriptors.SET, this::set);
+        table.add(KvValueDescriptors.SETNX, this::setIfAbsent);
+        table.add(KvValueDescriptors.SETEX, call -> setFor(call, ExpiryOption.EX));
+        table.add(KvValueDescriptors.PSETEX, call -> setFor(call, ExpiryOption.PX));
+        table.add(KvValueDescriptors.GETSET, this::getAndSet);
+        table.add(KvValueDescriptors.GETDEL, this::getAndDelete);
+        table.add(KvValueDescriptors.GETEX, this::getAndExpire);
     }
 
     private void set(RespCommandContext call) {

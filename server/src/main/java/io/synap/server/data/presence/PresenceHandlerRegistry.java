@@ -33,13 +33,13 @@ public final class PresenceHandlerRegistry {
         this.access = access;
         this.limits = limits;
         PresenceSubscriptionSource source = new PresenceSubscriptionSource(feeds, access);
-        registry.add("presence.list", this::list)
-                .add("presence.join", call -> call.live().subscribe(call, source))
-                .add("presence.leave", UnsubscribeHandlers::leave);
+        registry.add(PresenceDescriptors.PRESENCE_LIST, this::list)
+                .add(PresenceDescriptors.PRESENCE_JOIN, call -> call.live().subscribe(call, source))
+                .add(PresenceDescriptors.PRESENCE_LEAVE, UnsubscribeHandlers::leave);
     }
 
     private void list(CommandCall call) {
-        call.name(0, room, PresenceFields.ROOM.name());
+        call.name(0, room, PresenceDescriptors.ROOM.name());
         PresenceJoinRequest.ensureOn(call.authorizer().read(call, room));
         access.ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
         Bytes name = Bytes.of(room.toArray());

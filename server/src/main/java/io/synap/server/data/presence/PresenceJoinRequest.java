@@ -33,7 +33,7 @@ public record PresenceJoinRequest(String member, Bytes info) {
     public static @Nullable PresenceJoinRequest find(CommandCall call) {
         JsonNode presence = call.payload().find("presence");
         if (presence == null || presence.isNull() || presence.isTextual()) {
-            String member = call.arguments().textOrNull(PresenceFields.MEMBER);
+            String member = call.arguments().textOrNull(PresenceDescriptors.MEMBER);
             boolean watching = presence != null && presence.asText().equals("true");
             return member == null ? (watching ? WATCHING : null) : new PresenceJoinRequest(member, Bytes.EMPTY);
         }
@@ -70,11 +70,12 @@ public record PresenceJoinRequest(String member, Bytes info) {
 
     /** Reads {@code {member, info?}}. */
     static PresenceJoinRequest of(JsonObjectReader fields) {
-        JsonNode info = fields.find(PresenceFields.INFO);
+        JsonNode info = fields.find(PresenceDescriptors.INFO);
         if (info == null || info.isNull()) {
-            return new PresenceJoinRequest(fields.text(PresenceFields.MEMBER), Bytes.EMPTY);
+            return new PresenceJoinRequest(fields.text(PresenceDescriptors.MEMBER), Bytes.EMPTY);
         }
         return new PresenceJoinRequest(
-                fields.text(PresenceFields.MEMBER), Bytes.of(info.toString().getBytes(StandardCharsets.UTF_8)));
+                fields.text(PresenceDescriptors.MEMBER),
+                Bytes.of(info.toString().getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -30,14 +30,14 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
 
     @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
-        call.name(0, room, PresenceFields.ROOM.name());
+        call.name(0, room, PresenceDescriptors.ROOM.name());
         NamespaceAuthorizer.NamespacePolicy terms = call.authorizer().read(call, room);
         int shard = HashSlots.shardOf(room.address(), room.length());
         access.ensureServed(1L << shard);
         Bytes name = Bytes.of(room.toArray());
         PresenceJoinRequest membership = PresenceJoinRequest.of(call.payload()).checked(call, room, terms);
         PresenceSubscription presence = PresenceSubscription.open(
-                feeds, name, membership, call.arguments().flag(PresenceFields.WATCH), sink);
+                feeds, name, membership, call.arguments().flag(PresenceDescriptors.WATCH), sink);
         return new Joined(name, membership.member(), presence, shard, sink);
     }
 

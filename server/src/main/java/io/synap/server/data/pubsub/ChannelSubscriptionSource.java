@@ -47,7 +47,8 @@ final class ChannelSubscriptionSource {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("pubsub.subscribe", this::subscribe).add("pubsub.unsubscribe", this::unsubscribe);
+        registry.add(PubSubDescriptors.SUBSCRIBE, this::subscribe)
+                .add(PubSubDescriptors.UNSUBSCRIBE, this::unsubscribe);
     }
 
     PubSubService hub() {
@@ -74,7 +75,7 @@ final class ChannelSubscriptionSource {
     /** Registers a subscriber without a connection, which receives no messages. */
     private void register(CommandCall call) {
         List<String> topics = allowedTopics(call);
-        String name = call.arguments().textOrNull(PubSubFields.SUBSCRIBER_ID);
+        String name = call.arguments().textOrNull(PubSubDescriptors.SUBSCRIBER_ID);
         if (name != null && (name.isEmpty() || name.length() > NAME_CHARS_MAX)) {
             throw JsonObjectReader.invalid("'subscriber_id' has from 1 to " + NAME_CHARS_MAX + " characters");
         }
@@ -98,12 +99,13 @@ final class ChannelSubscriptionSource {
     private ChannelSubscription.Options options(CommandCall call) {
         RequestParameters arguments = call.arguments();
         List<String> topics = allowedTopics(call);
-        String group = arguments.textOrNull(PubSubFields.GROUP);
+        String group = arguments.textOrNull(PubSubDescriptors.GROUP);
         if (group != null && group.length() > NAME_CHARS_MAX) {
             throw JsonObjectReader.invalid("'group' has at most " + NAME_CHARS_MAX + " characters");
         }
-        long buffer =
-                arguments.has(PubSubFields.BUFFER) ? arguments.integer(PubSubFields.BUFFER) : limits.messagesMax();
+        long buffer = arguments.has(PubSubDescriptors.BUFFER)
+                ? arguments.integer(PubSubDescriptors.BUFFER)
+                : limits.messagesMax();
         if (buffer < 1 || buffer > limits.messagesMax()) {
             throw JsonObjectReader.invalid(
                     "'buffer' must be from 1 to " + limits.messagesMax() + " (pubsub.buffer_messages_max)");
@@ -113,7 +115,7 @@ final class ChannelSubscriptionSource {
                 topics,
                 group == null ? "" : group,
                 (int) buffer,
-                dropsOldest(arguments.textOrNull(PubSubFields.POLICY)),
+                dropsOldest(arguments.textOrNull(PubSubDescriptors.POLICY)),
                 call.dialect() == ApiDialect.SHORT);
     }
 
@@ -125,7 +127,8 @@ final class ChannelSubscriptionSource {
     }
 
     private List<String> topics(RequestParameters arguments) {
-        List<String> topics = arguments.list(arguments.has(PubSubFields.TOPICS) ? "topics" : "channels", topicsMax);
+        List<String> topics =
+                arguments.list(arguments.has(PubSubDescriptors.TOPICS) ? "topics" : "channels", topicsMax);
         if (topics.isEmpty() || topics.contains("")) {
             throw JsonObjectReader.invalid("'channels' must name at least one, and none of them may be empty");
         }
@@ -144,9 +147,9 @@ final class ChannelSubscriptionSource {
     /** Ends a subscription by its name, or removes topics from all subscriptions of the connection. */
     private void unsubscribe(CommandCall call) {
         if (!call.isLive()) {
-            List<String> topics = call.payload().has(PubSubFields.TOPICS) ? topics(call.payload()) : null;
+            List<String> topics = call.payload().has(PubSubDescriptors.TOPICS) ? topics(call.payload()) : null;
             int ended = hub.registered()
-                    .unsubscribe(call.identity(), call.payload().text(PubSubFields.SUBSCRIBER_ID), topics);
+                    .unsubscribe(call.identity(), call.payload().text(PubSubDescriptors.SUBSCRIBER_ID), topics);
             call.out().beginObject().name("unsubscribed").number(ended).endObject();
             return;
         }
@@ -155,9 +158,9 @@ final class ChannelSubscriptionSource {
             UnsubscribeHandlers.close(call);
             return;
         }
-        String id = call.payload().textOrNull(PubSubFields.SUBSCRIBER_ID);
+        String id = call.payload().textOrNull(PubSubDescriptors.SUBSCRIBER_ID);
         List<String> topics =
-                call.payload().list(call.payload().has(PubSubFields.TOPICS) ? "topics" : "channels", topicsMax);
+                call.payload().list(call.payload().has(PubSubDescriptors.TOPICS) ? "topics" : "channels", topicsMax);
         int ended = 0;
         for (ChannelSubscription each : sessions.getOrDefault(session, List.of())) {
             if (id == null || id.equals(each.id())) {

@@ -28,11 +28,15 @@ public final class PubSubHandlerRegistry {
     public List<SubscriptionRoute> livePaths() {
         String about = "Messages of channels and of patterns such as a.* or a.>, as they are published.";
         SubscriptionRoute socket = SubscriptionRoute.webSocket(
-                "pubsub.subscribe", "/ws/pubsub", PubSubFields.CHANNEL_QUERY, about, source::open);
+                PubSubDescriptors.SUBSCRIBE, "/ws/pubsub", PubSubDescriptors.CHANNEL_QUERY, about, source::open);
         return List.of(
                 SubscriptionRoute.events(
-                        "pubsub.subscribe", "/api/v1/pubsub/live", PubSubFields.CHANNEL_QUERY, about, source::open),
+                        PubSubDescriptors.SUBSCRIBE,
+                        "/api/v1/pubsub/live",
+                        PubSubDescriptors.CHANNEL_QUERY,
+                        about,
+                        source::open),
                 socket,
-                socket.published("/pubsub/ws", PubSubFields.CHANNEL_QUERY));
+                socket.published("/pubsub/ws", PubSubDescriptors.CHANNEL_QUERY));
     }
 }

@@ -36,15 +36,15 @@ final class PubSubHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("pubsub.publish", this::publish)
-                .add("pubsub.stats", this::stats)
-                .add("pubsub.topics", this::topics)
-                .add("pubsub.info", this::info)
+        registry.add(PubSubDescriptors.PUBLISH, this::publish)
+                .add(PubSubDescriptors.STATS, this::stats)
+                .add(PubSubDescriptors.TOPICS_COMMAND, this::topics)
+                .add(PubSubDescriptors.INFO, this::info)
                 .add(PubSubDescriptors.CHANNELS_ROUTE, this::list);
     }
 
     private byte[] channel(CommandCall call) {
-        call.key(channel, PubSubFields.TOPIC.name(), PubSubFields.CHANNEL.name());
+        call.key(channel, PubSubDescriptors.TOPIC.name(), PubSubDescriptors.CHANNEL.name());
         return named(call);
     }
 
@@ -58,15 +58,15 @@ final class PubSubHandlers {
 
     /** Publishes to the present subscribers; {@code subscribers_matched} can be 0. */
     void publish(CommandCall call) {
-        call.name(0, channel, PubSubFields.TOPIC.name(), PubSubFields.CHANNEL.name());
+        call.name(0, channel, PubSubDescriptors.TOPIC.name(), PubSubDescriptors.CHANNEL.name());
         JsonObjectReader fields = call.authorizer().publish(call, channel, _ -> false);
         byte[] name = named(call);
-        JsonNode value = fields.find(PubSubFields.PAYLOAD);
+        JsonNode value = fields.find(PubSubDescriptors.PAYLOAD);
         if (value == null) {
-            value = fields.find(PubSubFields.DATA);
+            value = fields.find(PubSubDescriptors.DATA);
         }
         byte[] payload = payload(fields, value);
-        Map<String, String> metadata = metadata(fields.find(PubSubFields.METADATA), payload.length);
+        Map<String, String> metadata = metadata(fields.find(PubSubDescriptors.METADATA), payload.length);
         PubSubMessage message = hub.message(name, payload, value != null && value.isTextual(), metadata);
         int matched = hub.publish(message);
         ResultEncoder out = call.out().beginObject();
@@ -76,9 +76,9 @@ final class PubSubHandlers {
     }
 
     private byte[] payload(JsonObjectReader fields, @Nullable JsonNode value) {
-        String encoded = fields.textOrNull(PubSubFields.PAYLOAD_BASE64);
+        String encoded = fields.textOrNull(PubSubDescriptors.PAYLOAD_BASE64);
         if (encoded == null) {
-            ValueJson.read(value == null ? fields.any(PubSubFields.PAYLOAD) : value, text);
+            ValueJson.read(value == null ? fields.any(PubSubDescriptors.PAYLOAD) : value, text);
             return text.toArray();
         }
         if (value != null) {
@@ -180,7 +180,7 @@ final class PubSubHandlers {
 
     /** The names that match {@code match}, or all names. */
     private List<byte[]> names(CommandCall call) {
-        String match = call.arguments().textOrNull(PubSubFields.MATCH);
+        String match = call.arguments().textOrNull(PubSubDescriptors.MATCH);
         Glob glob = match == null ? null : new Glob(match.getBytes(StandardCharsets.UTF_8));
         ResourceAccessFilter allowed = call.allowed();
         List<byte[]> names = hub.channels(glob, false);

@@ -49,7 +49,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     }
 
     /** Adds the numbers of channels and patterns to the stats section of INFO. */
-    public void describe(Map<String, Object> lines) {
+    public static void describe(PubSubService hub, Map<String, Object> lines) {
         lines.put("pubsub_channels", hub.channelCount(false));
         lines.put("pubsub_patterns", hub.patternCount());
         lines.put("pubsubshard_channels", hub.channelCount(true));
@@ -57,16 +57,20 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     public void register(RespCommandTable table) {
         loop.pushBuffers(this);
-        table.add("SUBSCRIBE", call -> subscribe(call, ChannelPattern::channel));
-        table.add("PSUBSCRIBE", call -> subscribe(call, ChannelPattern::glob));
-        table.add("SSUBSCRIBE", call -> subscribe(call, ChannelPattern::shardChannel));
-        table.add("UNSUBSCRIBE", call -> unsubscribe(call, ChannelPattern.Kind.CHANNEL, ChannelPattern::channel));
-        table.add("PUNSUBSCRIBE", call -> unsubscribe(call, ChannelPattern.Kind.GLOB, ChannelPattern::glob));
+        table.add(PubSubDescriptors.SUBSCRIBE, call -> subscribe(call, ChannelPattern::channel));
+        table.add(PubSubDescriptors.PSUBSCRIBE, call -> subscribe(call, ChannelPattern::glob));
+        table.add(PubSubDescriptors.SSUBSCRIBE, call -> subscribe(call, ChannelPattern::shardChannel));
         table.add(
-                "SUNSUBSCRIBE",
+                PubSubDescriptors.UNSUBSCRIBE,
+                call -> unsubscribe(call, ChannelPattern.Kind.CHANNEL, ChannelPattern::channel));
+        table.add(
+                PubSubDescriptors.PUNSUBSCRIBE,
+                call -> unsubscribe(call, ChannelPattern.Kind.GLOB, ChannelPattern::glob));
+        table.add(
+                PubSubDescriptors.SUNSUBSCRIBE,
                 call -> unsubscribe(call, ChannelPattern.Kind.SHARD_CHANNEL, ChannelPattern::shardChannel));
-        table.add("PUBLISH", call -> publish(call, false));
-        table.add("SPUBLISH", this::publishToShard);
+        table.add(PubSubDescriptors.PUBLISH, call -> publish(call, false));
+        table.add(PubSubDescriptors.SPUBLISH, this::publishToShard);
         SubcommandDispatcher reports = new SubcommandDispatcher("PUBSUB");
         reports.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
             channels(call, false);
@@ -85,7 +89,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         reports.add("SHARDNUMSUB", -2, "Return the numbers of subscribers of shard channels.", call -> {
             subscribers(call, true);
         });
-        table.add("PUBSUB", reports);
+        table.add(PubSubDescriptors.PUBSUB, reports);
     }
 
     /** SPUBLISH channel message, or SPUBLISH room event data. */

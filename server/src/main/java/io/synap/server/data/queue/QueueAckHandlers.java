@@ -40,10 +40,10 @@ final class QueueAckHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("queue.ack", withQueue(this::ack))
-                .add("queue.nack", withQueue(this::nack))
-                .add("queue.reject", withQueue(this::reject))
-                .add("queue.extend", withQueue(this::extend));
+        registry.add(QueueDescriptors.ACK, withQueue(this::ack))
+                .add(QueueDescriptors.NACK, withQueue(this::nack))
+                .add(QueueDescriptors.REJECT, withQueue(this::reject))
+                .add(QueueDescriptors.EXTEND, withQueue(this::extend));
     }
 
     private CommandHandler withQueue(CommandHandler handler) {

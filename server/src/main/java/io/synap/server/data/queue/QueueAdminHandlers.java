@@ -39,14 +39,14 @@ final class QueueAdminHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("queue.create", this::create)
-                .add("queue.delete", this::delete)
-                .add("queue.list", this::list)
-                .add("queue.len", this::length)
-                .add("queue.stats", this::stats)
-                .add("queue.purge", this::purge)
-                .add("queue.pause", call -> pause(call, true))
-                .add("queue.resume", call -> pause(call, false))
+        registry.add(QueueDescriptors.CREATE, this::create)
+                .add(QueueDescriptors.DELETE, this::delete)
+                .add(QueueDescriptors.LIST, this::list)
+                .add(QueueDescriptors.LEN, this::length)
+                .add(QueueDescriptors.STATS, this::stats)
+                .add(QueueDescriptors.PURGE, this::purge)
+                .add(QueueDescriptors.PAUSE, call -> pause(call, true))
+                .add(QueueDescriptors.RESUME, call -> pause(call, false))
                 .add(QueueDescriptors.PAGE_ROUTE, this::page)
                 .add(QueueDescriptors.CONFIGURE_ROUTE, this::configure)
                 .add(QueueDescriptors.UPDATE_ROUTE, this::update)

@@ -54,14 +54,14 @@ final class QueueDeadLetterHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("queue.dead", call -> list(call, true))
-                .add("queue.messages", call -> list(call, false))
-                .add("queue.deadget", call -> show(call, true))
-                .add("queue.redrive", this::redrive)
-                .add("queue.redrivestate", this::redriveState)
-                .add("queue.redrivestop", this::stopRedrive)
-                .add("queue.peek", call -> show(call, false))
-                .add("queue.remove", this::remove)
+        registry.add(QueueDescriptors.DEAD, call -> list(call, true))
+                .add(QueueDescriptors.MESSAGES, call -> list(call, false))
+                .add(QueueDescriptors.DEADGET, call -> show(call, true))
+                .add(QueueDescriptors.REDRIVE, this::redrive)
+                .add(QueueDescriptors.REDRIVESTATE, this::redriveState)
+                .add(QueueDescriptors.REDRIVESTOP, this::stopRedrive)
+                .add(QueueDescriptors.PEEK, call -> show(call, false))
+                .add(QueueDescriptors.REMOVE, this::remove)
                 .add(QueueDescriptors.REMOVE_DEAD_ROUTE, this::removeDeadLetter);
     }
 

@@ -61,7 +61,6 @@ import static io.synap.server.data.queue.QueueFields.LEASE;
 import static io.synap.server.data.queue.QueueFields.MAX;
 import static io.synap.server.data.queue.QueueFields.MAX_DELIVERIES;
 import static io.synap.server.data.queue.QueueFields.MAX_RETRIES;
-import static io.synap.server.data.queue.QueueFields.MESSAGES;
 import static io.synap.server.data.queue.QueueFields.MESSAGE_ID;
 import static io.synap.server.data.queue.QueueFields.NAME;
 import static io.synap.server.data.queue.QueueFields.NEW_MESSAGE;
@@ -85,6 +84,7 @@ import static io.synap.server.data.queue.QueueFields.TYPE;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.FieldSchema;
@@ -94,7 +94,6 @@ import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
 /** The commands on queues. Immutable. */
 public final class QueueDescriptors {
@@ -149,225 +148,204 @@ public final class QueueDescriptors {
             .about("Remove a dead letter.")
             .query(FieldSchema.NONE);
 
-    public static final List<CommandSpec> ALL = List.of(
-            write("publish", "Adds a message to a queue.")
-                    .takes(NEW_MESSAGE)
-                    .answers(PUBLISHED_MESSAGE)
-                    .retried(RetrySafety.IN_SESSION)
-                    .redis("QPUBLISH", -3, KeySpec.ONE, DENYOOM, FAST)
-                    .at(post("/api/v1/queues/{queue}/messages")
-                            .status(201)
-                            .about("Publish a message, or all of messages or none.")
-                            .reads(NEW_MESSAGE, optional(MESSAGES))
-                            .answers(optional(PUBLISHED_MESSAGE, PUBLISHED_MESSAGES)))
-                    .at(post("/queue/{queue}/publish").compatible().reads(NEW_MESSAGE, optional(MESSAGES))),
-            write("mpublish", "Adds several messages to a queue in one step.")
-                    .takes(MESSAGES)
-                    .answers(PUBLISHED_MESSAGES)
-                    .retried(RetrySafety.IN_SESSION)
-                    .redis("QMPUBLISH", -5, KeySpec.ONE, DENYOOM)
-                    .countedAs("publish"),
-            write("receive", "Delivers messages under a lease, and can wait for them.")
-                    .takes(optional(MAX, CONSUMER, WAIT_MS, NO_ACK, TYPE), LEASE)
-                    .answers(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
-                    .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-                    .needs(Permission.READ)
-                    .redis("QRECEIVE", -3, KeySpec.ONE, BLOCKING)
-                    .at(post("/api/v1/queues/{queue}/receive")
-                            .about("Receive messages with a lease, and wait for them with wait_ms.")
-                            .reads(optional(CONSUMER, CONSUMER_ID, MAX), LEASE, optional(WAIT_MS, NO_ACK, TYPE))),
-            write("consume", "Delivers one message, in the form of the published protocol.")
-                    .takes(optional(CONSUMER_ID, WAIT_MS, NO_ACK, TYPE), LEASE)
-                    .answers(field("message", anyOf(RECEIVED_MESSAGE, NULL), "The message; null if there is none."))
-                    .needs(Permission.READ)
-                    .redis("QCONSUME", 3, KeySpec.ONE)
-                    .countedAs("receive")
-                    .with(CommandTrait.RETURNS_DATA)
-                    .at(CONSUME_ROUTE),
-            write("subscribe", "Subscribes to the messages of a queue.").needs(Permission.READ),
-            read("unsubscribe", "Ends a subscription to a queue.").flagged(CommandFlag.LOADING),
-            write("ack", "Acknowledges deliveries: their messages are done.")
-                    .takes(DELIVERIES)
-                    .answers(optional(SUCCESS, ITEM_RESULTS))
-                    .retried(RetrySafety.IN_SESSION)
-                    .needs(Permission.READ)
-                    .redis("QACK", -3, KeySpec.ONE, FAST)
-                    .pathVariables(ID)
-                    .at(post("/api/v1/queues/{queue}/messages/{id}/ack")
-                            .about("Acknowledge a message by its receipt, or by its ID for the current delivery.")
-                            .reads(FieldSchema.NONE)
-                            .answers(SUCCESS))
-                    .at(post("/api/v1/queues/{queue}/ack")
-                            .about("Acknowledge several messages.")
-                            .reads(RECEIPTS)
-                            .answers(ITEM_RESULTS))
-                    .at(post("/queue/{queue}/ack")
-                            .compatible()
-                            .about("Acknowledge a message.")
-                            .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS))),
-            write("nack", "Returns messages to the queue, at once or after a delay.")
-                    .takes(DELIVERIES, optional(DELAY_MS, DELAY_SECS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
-                    .answers(optional(SUCCESS, ITEM_RESULTS))
-                    .retried(RetrySafety.IN_SESSION)
-                    .needs(Permission.READ)
-                    .redis("QNACK", -3, KeySpec.ONE)
-                    .pathVariables(ID)
-                    .at(post("/api/v1/queues/{queue}/messages/{id}/nack")
-                            .about("Return a message to the queue: at once, after a delay, or with backoff.")
-                            .reads(optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
-                            .answers(SUCCESS))
-                    .at(post("/api/v1/queues/{queue}/nack")
-                            .about("Return several messages to the queue.")
-                            .reads(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
-                            .answers(ITEM_RESULTS))
-                    .at(post("/queue/{queue}/nack")
-                            .compatible()
-                            .about("Return a message to the queue, or with requeue=false turn it into a dead letter.")
-                            .reads(optional(
-                                    MESSAGE_ID, RECEIPT, RECEIPTS, REQUEUE, DELAY_MS, BACKOFF, DELIVERY_ERROR))),
-            write("reject", "Turns messages into dead letters.")
-                    .takes(DELIVERIES, optional(DELIVERY_ERROR))
-                    .answers(optional(SUCCESS, ITEM_RESULTS))
-                    .retried(RetrySafety.IN_SESSION)
-                    .needs(Permission.READ)
-                    .redis("QREJECT", -3, KeySpec.ONE)
-                    .pathVariables(ID)
-                    .at(post("/api/v1/queues/{queue}/messages/{id}/reject")
-                            .about("Turn a message into a dead letter.")
-                            .reads(optional(DELIVERY_ERROR))
-                            .answers(SUCCESS))
-                    .at(post("/api/v1/queues/{queue}/reject")
-                            .about("Turn several messages into dead letters.")
-                            .reads(RECEIPTS, optional(DELIVERY_ERROR))
-                            .answers(ITEM_RESULTS)),
-            write("extend", "Extends the leases of deliveries.")
-                    .takes(DELIVERIES, LEASE)
-                    .answers(optional(SUCCESS, ITEM_RESULTS))
-                    .retried(RetrySafety.IN_SESSION)
-                    .needs(Permission.READ)
-                    .redis("QEXTEND", -4, KeySpec.ONE, FAST)
-                    .pathVariables(ID)
-                    .at(post("/api/v1/queues/{queue}/messages/{id}/extend")
-                            .about("Set a new lease, which starts now.")
-                            .reads(LEASE)
-                            .answers(SUCCESS))
-                    .at(post("/api/v1/queues/{queue}/extend")
-                            .about("Set new leases, which start now.")
-                            .reads(RECEIPTS, LEASE)
-                            .answers(ITEM_RESULTS)),
-            read("peek", "Returns a message without receiving it.")
-                    .takes(MESSAGE_ID, optional(TYPE))
-                    .answers(STORED_MESSAGE)
-                    .pathVariables(ID)
-                    .at(get("/api/v1/queues/{queue}/messages/{id}")
-                            .about("Return a message in any state without receiving it.")
-                            .query(optional(TYPE))),
-            configure("create", "Creates a queue, or changes its settings.")
-                    .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(CONFIG, NX, NAME))
-                    .answers(SUCCESS, QUEUE, CREATED)
-                    .retried(RetrySafety.FREELY)
-                    .redis("QCREATE", -2, KeySpec.ONE, DENYOOM)
-                    .at(CONFIGURE_ROUTE)
-                    .at(UPDATE_ROUTE)
-                    .at(post("/queue/{queue}").compatible()),
-            read("messages", "Lists the messages of a queue without receiving them.")
-                    .takes(optional(PREVIEW), PAGING)
-                    .answers(DATA, PAGE_METADATA)
-                    .at(get("/api/v1/queues/{queue}/messages")
-                            .about("Lists messages without receiving them, the oldest first.")),
-            read("len", "Returns the number of messages that are not done.")
-                    .answers(DEPTH)
-                    .redis("QLEN", 2, KeySpec.ONE, FAST),
-            read("stats", "Returns the figures and the settings of a queue.")
-                    .answers(QUEUE_STATS, SETTINGS, optional(INTERNAL))
-                    .redis("QSTATS", 2, KeySpec.ONE)
-                    .at(DESCRIBE_ROUTE)
-                    .at(get("/api/v1/queues/{queue}/stats"))
-                    .at(get("/queue/{queue}/stats").compatible()),
-            CommandSpec.read(CommandFamily.QUEUE, "queue.list", "Lists queues by name.")
-                    .takes(PAGING)
-                    .needs(Permission.INSPECT)
-                    .answers(array("queues", STRING, "The names of the queues."), optional(INTERNAL_NAMES), NEXT_CURSOR)
-                    .redis("QLIST", -1, KeySpec.NONE)
-                    .at(PAGE_ROUTE)
-                    .at(get("/queue/list").compatible()),
-            write("purge", "Removes the messages of a queue.")
-                    .takes(optional(SCOPE))
-                    .answers(SUCCESS, PURGED)
-                    .redis("QPURGE", -2, KeySpec.ONE)
-                    .at(post("/api/v1/queues/{queue}/purge")
-                            .about("Remove messages: those that wait for delivery, all, or the dead letters."))
-                    .at(PURGE_DEAD_ROUTE)
-                    .at(post("/queue/{queue}/purge").compatible()),
-            configure("delete", "Removes a queue with its messages.")
-                    .takes(optional(FORCE))
-                    .answers(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
-                    .redis("QDELETE", 2, KeySpec.ONE)
-                    .at(delete("/api/v1/queues/{queue}").status(204))
-                    .at(delete("/queue/{queue}").compatible()),
-            configure("pause", "Stops the delivery of messages.")
-                    .answers(SUCCESS, PAUSED)
-                    .retried(RetrySafety.FREELY)
-                    .redis("QPAUSE", 2, KeySpec.ONE, FAST)
-                    .at(post("/api/v1/queues/{queue}/pause")),
-            configure("resume", "Continues the delivery of messages.")
-                    .answers(SUCCESS, PAUSED)
-                    .retried(RetrySafety.FREELY)
-                    .redis("QRESUME", 2, KeySpec.ONE, FAST)
-                    .at(post("/api/v1/queues/{queue}/resume")),
-            read("dead", "Lists the dead letters of a queue.")
-                    .takes(DEAD_LETTER_FILTER, optional(PREVIEW), PAGING)
-                    .answers(DATA, PAGE_METADATA)
-                    .redis("QDEAD", -2, KeySpec.ONE)
-                    .at(get("/api/v1/queues/{queue}/dead-letters")
-                            .about("Lists the dead letters of a queue, the oldest first.")),
-            read("deadget", "Returns a dead letter with its history.")
-                    .takes(MESSAGE_ID, optional(TYPE))
-                    .answers(STORED_MESSAGE)
-                    .redis("QDEADGET", 3, KeySpec.ONE)
-                    .pathVariables(ID)
-                    .at(get("/api/v1/queues/{queue}/dead-letters/{id}")
-                            .about("Return a dead letter with its payload and history.")
-                            .query(optional(TYPE))),
-            write("redrive", "Publishes dead letters again.")
-                    .counts(RateLimitClass.EXPENSIVE)
-                    .takes(optional(IDS), DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
-                    .answers(optional(
-                            ITEM_RESULTS,
-                            integer("redriven_at_once", "How many were published again before the response."),
-                            REDRIVE_STATE))
-                    .redis("QREDRIVE", -2, KeySpec.ONE)
-                    .at(post("/api/v1/queues/{queue}/dead-letters/redrive")
-                            .about("Publish dead letters again: some by ID, or all that match.")),
-            read("redrivestate", "Returns the progress of publishing dead letters again.")
-                    .answers(REDRIVE_STATE)
-                    .at(get("/api/v1/queues/{queue}/dead-letters/redrive")),
-            write("redrivestop", "Stops publishing dead letters again.")
-                    .answers(flag("stopped", "Whether a redrive was running."))
-                    .retried(RetrySafety.FREELY)
-                    .at(delete("/api/v1/queues/{queue}/dead-letters/redrive")),
-            write("remove", "Removes messages by id.")
-                    .takes(optional(MESSAGE_ID, IDS))
-                    .answers(optional(SUCCESS, RESULTS))
-                    .redis("QREMOVE", -3, KeySpec.ONE)
-                    .countedAs("purge")
-                    .pathVariables(ID)
-                    .at(REMOVE_DEAD_ROUTE));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.QUEUE);
+    private static final CommandGroup ON_QUEUE =
+            ALL.of(ResourceKind.QUEUE, QUEUE).each(command -> command.pathVariables(ID));
+    private static final CommandGroup INSPECT = ON_QUEUE.each(command -> command.needs(Permission.INSPECT));
+    private static final CommandGroup SETTLING = ON_QUEUE.each(command ->
+            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).answers(optional(SUCCESS, ITEM_RESULTS)));
+
+    static final CommandSpec PUBLISH = ON_QUEUE.write("queue.publish", "Adds a message to a queue.")
+            .takes(NEW_MESSAGE)
+            .answers(PUBLISHED_MESSAGE)
+            .retried(RetrySafety.IN_SESSION)
+            .redis("QPUBLISH", -3, KeySpec.ONE, DENYOOM, FAST)
+            .at(post("/api/v1/queues/{queue}/messages")
+                    .status(201)
+                    .about("Publish a message, or all of messages or none.")
+                    .reads(NEW_MESSAGE, optional(QueueFields.MESSAGES))
+                    .answers(optional(PUBLISHED_MESSAGE, PUBLISHED_MESSAGES)))
+            .at(post("/queue/{queue}/publish").compatible().reads(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
+    static final CommandSpec MPUBLISH = ON_QUEUE.write(
+                    "queue.mpublish", "Adds several messages to a queue in one step.")
+            .takes(QueueFields.MESSAGES)
+            .answers(PUBLISHED_MESSAGES)
+            .retried(RetrySafety.IN_SESSION)
+            .redis("QMPUBLISH", -5, KeySpec.ONE, DENYOOM)
+            .countedAs("publish");
+    static final CommandSpec RECEIVE = ON_QUEUE.write(
+                    "queue.receive", "Delivers messages under a lease, and can wait for them.")
+            .takes(optional(MAX, CONSUMER, WAIT_MS, NO_ACK, TYPE), LEASE)
+            .answers(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
+            .needs(Permission.READ)
+            .redis("QRECEIVE", -3, KeySpec.ONE, BLOCKING)
+            .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
+            .at(post("/api/v1/queues/{queue}/receive")
+                    .about("Receive messages with a lease, and wait for them with wait_ms.")
+                    .reads(optional(CONSUMER, CONSUMER_ID, MAX), LEASE, optional(WAIT_MS, NO_ACK, TYPE)));
+    static final CommandSpec CONSUME = ON_QUEUE.write(
+                    "queue.consume", "Delivers one message, in the form of the published protocol.")
+            .takes(optional(CONSUMER_ID, WAIT_MS, NO_ACK, TYPE), LEASE)
+            .answers(field("message", anyOf(RECEIVED_MESSAGE, NULL), "The message; null if there is none."))
+            .needs(Permission.READ)
+            .redis("QCONSUME", 3, KeySpec.ONE)
+            .countedAs("receive")
+            .with(CommandTrait.RETURNS_DATA)
+            .at(CONSUME_ROUTE);
+    static final CommandSpec SUBSCRIBE = ON_QUEUE.write("queue.subscribe", "Subscribes to the messages of a queue.")
+            .needs(Permission.READ);
+    static final CommandSpec UNSUBSCRIBE =
+            INSPECT.read("queue.unsubscribe", "Ends a subscription to a queue.").flagged(CommandFlag.LOADING);
+    static final CommandSpec ACK = SETTLING.write("queue.ack", "Acknowledges deliveries: their messages are done.")
+            .takes(DELIVERIES)
+            .redis("QACK", -3, KeySpec.ONE, FAST)
+            .at(post("/api/v1/queues/{queue}/messages/{id}/ack")
+                    .about("Acknowledge a message by its receipt, or by its ID for the current delivery.")
+                    .reads(FieldSchema.NONE)
+                    .answers(SUCCESS))
+            .at(post("/api/v1/queues/{queue}/ack")
+                    .about("Acknowledge several messages.")
+                    .reads(RECEIPTS)
+                    .answers(ITEM_RESULTS))
+            .at(post("/queue/{queue}/ack")
+                    .compatible()
+                    .about("Acknowledge a message.")
+                    .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS)));
+    static final CommandSpec NACK = SETTLING.write(
+                    "queue.nack", "Returns messages to the queue, at once or after a delay.")
+            .takes(DELIVERIES, optional(DELAY_MS, DELAY_SECS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
+            .redis("QNACK", -3, KeySpec.ONE)
+            .at(post("/api/v1/queues/{queue}/messages/{id}/nack")
+                    .about("Return a message to the queue: at once, after a delay, or with backoff.")
+                    .reads(optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
+                    .answers(SUCCESS))
+            .at(post("/api/v1/queues/{queue}/nack")
+                    .about("Return several messages to the queue.")
+                    .reads(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
+                    .answers(ITEM_RESULTS))
+            .at(post("/queue/{queue}/nack")
+                    .compatible()
+                    .about("Return a message to the queue, or with requeue=false turn it into a dead letter.")
+                    .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS, REQUEUE, DELAY_MS, BACKOFF, DELIVERY_ERROR)));
+    static final CommandSpec REJECT = SETTLING.write("queue.reject", "Turns messages into dead letters.")
+            .takes(DELIVERIES, optional(DELIVERY_ERROR))
+            .redis("QREJECT", -3, KeySpec.ONE)
+            .at(post("/api/v1/queues/{queue}/messages/{id}/reject")
+                    .about("Turn a message into a dead letter.")
+                    .reads(optional(DELIVERY_ERROR))
+                    .answers(SUCCESS))
+            .at(post("/api/v1/queues/{queue}/reject")
+                    .about("Turn several messages into dead letters.")
+                    .reads(RECEIPTS, optional(DELIVERY_ERROR))
+                    .answers(ITEM_RESULTS));
+    static final CommandSpec EXTEND = SETTLING.write("queue.extend", "Extends the leases of deliveries.")
+            .takes(DELIVERIES, LEASE)
+            .redis("QEXTEND", -4, KeySpec.ONE, FAST)
+            .at(post("/api/v1/queues/{queue}/messages/{id}/extend")
+                    .about("Set a new lease, which starts now.")
+                    .reads(LEASE)
+                    .answers(SUCCESS))
+            .at(post("/api/v1/queues/{queue}/extend")
+                    .about("Set new leases, which start now.")
+                    .reads(RECEIPTS, LEASE)
+                    .answers(ITEM_RESULTS));
+    static final CommandSpec PEEK = INSPECT.read("queue.peek", "Returns a message without receiving it.")
+            .takes(MESSAGE_ID, optional(TYPE))
+            .answers(STORED_MESSAGE)
+            .at(get("/api/v1/queues/{queue}/messages/{id}")
+                    .about("Return a message in any state without receiving it.")
+                    .query(optional(TYPE)));
+    static final CommandSpec CREATE = ON_QUEUE.configure("queue.create", "Creates a queue, or changes its settings.")
+            .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(CONFIG, NX, NAME))
+            .answers(SUCCESS, QUEUE, CREATED)
+            .retried(RetrySafety.FREELY)
+            .redis("QCREATE", -2, KeySpec.ONE, DENYOOM)
+            .at(CONFIGURE_ROUTE)
+            .at(UPDATE_ROUTE)
+            .at(post("/queue/{queue}").compatible());
+    static final CommandSpec MESSAGES = INSPECT.read(
+                    "queue.messages", "Lists the messages of a queue without receiving them.")
+            .takes(optional(PREVIEW), PAGING)
+            .answers(DATA, PAGE_METADATA)
+            .at(get("/api/v1/queues/{queue}/messages")
+                    .about("Lists messages without receiving them, the oldest first."));
+    static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the number of messages that are not done.")
+            .answers(DEPTH)
+            .redis("QLEN", 2, KeySpec.ONE, FAST);
+    static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the figures and the settings of a queue.")
+            .answers(QUEUE_STATS, SETTINGS, optional(INTERNAL))
+            .redis("QSTATS", 2, KeySpec.ONE)
+            .at(DESCRIBE_ROUTE)
+            .at(get("/api/v1/queues/{queue}/stats"))
+            .at(get("/queue/{queue}/stats").compatible());
+    static final CommandSpec LIST = ALL.read("queue.list", "Lists queues by name.")
+            .takes(PAGING)
+            .needs(Permission.INSPECT)
+            .answers(array("queues", STRING, "The names of the queues."), optional(INTERNAL_NAMES), NEXT_CURSOR)
+            .redis("QLIST", -1, KeySpec.NONE)
+            .at(PAGE_ROUTE)
+            .at(get("/queue/list").compatible());
+    static final CommandSpec PURGE = ON_QUEUE.write("queue.purge", "Removes the messages of a queue.")
+            .takes(optional(SCOPE))
+            .answers(SUCCESS, PURGED)
+            .redis("QPURGE", -2, KeySpec.ONE)
+            .at(post("/api/v1/queues/{queue}/purge")
+                    .about("Remove messages: those that wait for delivery, all, or the dead letters."))
+            .at(PURGE_DEAD_ROUTE)
+            .at(post("/queue/{queue}/purge").compatible());
+    static final CommandSpec DELETE = ON_QUEUE.configure("queue.delete", "Removes a queue with its messages.")
+            .takes(optional(FORCE))
+            .answers(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
+            .redis("QDELETE", 2, KeySpec.ONE)
+            .at(delete("/api/v1/queues/{queue}").status(204))
+            .at(delete("/queue/{queue}").compatible());
+    static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Stops the delivery of messages.")
+            .answers(SUCCESS, PAUSED)
+            .retried(RetrySafety.FREELY)
+            .redis("QPAUSE", 2, KeySpec.ONE, FAST)
+            .at(post("/api/v1/queues/{queue}/pause"));
+    static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Continues the delivery of messages.")
+            .answers(SUCCESS, PAUSED)
+            .retried(RetrySafety.FREELY)
+            .redis("QRESUME", 2, KeySpec.ONE, FAST)
+            .at(post("/api/v1/queues/{queue}/resume"));
+    static final CommandSpec DEAD = INSPECT.read("queue.dead", "Lists the dead letters of a queue.")
+            .takes(DEAD_LETTER_FILTER, optional(PREVIEW), PAGING)
+            .answers(DATA, PAGE_METADATA)
+            .redis("QDEAD", -2, KeySpec.ONE)
+            .at(get("/api/v1/queues/{queue}/dead-letters")
+                    .about("Lists the dead letters of a queue, the oldest first."));
+    static final CommandSpec DEADGET = INSPECT.read("queue.deadget", "Returns a dead letter with its history.")
+            .takes(MESSAGE_ID, optional(TYPE))
+            .answers(STORED_MESSAGE)
+            .redis("QDEADGET", 3, KeySpec.ONE)
+            .at(get("/api/v1/queues/{queue}/dead-letters/{id}")
+                    .about("Return a dead letter with its payload and history.")
+                    .query(optional(TYPE)));
+    static final CommandSpec REDRIVE = ON_QUEUE.write("queue.redrive", "Publishes dead letters again.")
+            .counts(RateLimitClass.EXPENSIVE)
+            .takes(optional(IDS), DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
+            .answers(optional(
+                    ITEM_RESULTS,
+                    integer("redriven_at_once", "How many were published again before the response."),
+                    REDRIVE_STATE))
+            .redis("QREDRIVE", -2, KeySpec.ONE)
+            .at(post("/api/v1/queues/{queue}/dead-letters/redrive")
+                    .about("Publish dead letters again: some by ID, or all that match."));
+    static final CommandSpec REDRIVESTATE = INSPECT.read(
+                    "queue.redrivestate", "Returns the progress of publishing dead letters again.")
+            .answers(REDRIVE_STATE)
+            .at(get("/api/v1/queues/{queue}/dead-letters/redrive"));
+    static final CommandSpec REDRIVESTOP = ON_QUEUE.write("queue.redrivestop", "Stops publishing dead letters again.")
+            .answers(flag("stopped", "Whether a redrive was running."))
+            .retried(RetrySafety.FREELY)
+            .at(delete("/api/v1/queues/{queue}/dead-letters/redrive"));
+    static final CommandSpec REMOVE = ON_QUEUE.write("queue.remove", "Removes messages by id.")
+            .takes(optional(MESSAGE_ID, IDS))
+            .answers(optional(SUCCESS, RESULTS))
+            .redis("QREMOVE", -3, KeySpec.ONE)
+            .countedAs("purge")
+            .at(REMOVE_DEAD_ROUTE);
 
     private QueueDescriptors() {}
-
-    private static CommandSpec write(String verb, String summary) {
-        return CommandSpec.write(CommandFamily.QUEUE, "queue." + verb, summary).of(ResourceKind.QUEUE, QUEUE);
-    }
-
-    private static CommandSpec read(String verb, String summary) {
-        return CommandSpec.read(CommandFamily.QUEUE, "queue." + verb, summary)
-                .needs(Permission.INSPECT)
-                .of(ResourceKind.QUEUE, QUEUE);
-    }
-
-    private static CommandSpec configure(String verb, String summary) {
-        return CommandSpec.configure(CommandFamily.QUEUE, "queue." + verb, summary)
-                .of(ResourceKind.QUEUE, QUEUE);
-    }
 }

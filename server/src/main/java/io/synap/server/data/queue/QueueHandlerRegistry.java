@@ -50,7 +50,7 @@ public final class QueueHandlerRegistry {
     /** The paths that open a subscription without a command. */
     public List<SubscriptionRoute> livePaths() {
         SubscriptionRoute path = SubscriptionRoute.webSocket(
-                "queue.subscribe",
+                QueueDescriptors.SUBSCRIBE,
                 "/ws/queues/{queue}",
                 QueueFields.SUBSCRIPTION_QUERY,
                 "Messages of a queue as they arrive.",

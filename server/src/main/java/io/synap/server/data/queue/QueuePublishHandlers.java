@@ -33,7 +33,7 @@ final class QueuePublishHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("queue.publish", this::publish).add("queue.mpublish", this::publish);
+        registry.add(QueueDescriptors.PUBLISH, this::publish).add(QueueDescriptors.MPUBLISH, this::publish);
     }
 
     /** Publishes one message, or all of {@code messages} or none. */

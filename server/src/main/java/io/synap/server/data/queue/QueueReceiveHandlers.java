@@ -48,8 +48,8 @@ final class QueueReceiveHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("queue.receive", this::receive)
-                .add("queue.consume", call -> consume(call, Form.OBJECT))
+        registry.add(QueueDescriptors.RECEIVE, this::receive)
+                .add(QueueDescriptors.CONSUME, call -> consume(call, Form.OBJECT))
                 .add(QueueDescriptors.CONSUME_ROUTE, this::consumeFields);
     }
 

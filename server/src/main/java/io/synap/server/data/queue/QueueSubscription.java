@@ -109,8 +109,8 @@ final class QueueSubscription implements LiveSubscription {
     @Override
     public @Nullable Command command(String shortName) {
         return switch (shortName) {
-            case "ack" -> new Command("queue.ack", call -> settle(call, source.settle()::ack));
-            case "nack" -> new Command("queue.nack", call -> settle(call, source.settle()::nack));
+            case "ack" -> new Command(QueueDescriptors.ACK.name(), call -> settle(call, source.settle()::ack));
+            case "nack" -> new Command(QueueDescriptors.NACK.name(), call -> settle(call, source.settle()::nack));
             default -> null;
         };
     }

@@ -32,12 +32,12 @@ final class QueueSubscriptionSource {
         this.store = store;
         this.json = json;
         this.settle = settle;
-        this.receives = registry.counter("queue.receive");
+        this.receives = registry.counter(QueueDescriptors.RECEIVE.name());
     }
 
     void register(CommandRegistry registry) {
-        registry.add("queue.subscribe", call -> call.live().subscribe(call, this::open))
-                .add("queue.unsubscribe", UnsubscribeHandlers::close);
+        registry.add(QueueDescriptors.SUBSCRIBE, call -> call.live().subscribe(call, this::open))
+                .add(QueueDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::close);
     }
 
     LiveSubscription open(CommandCall call, SubscriptionSink sink) {

@@ -27,10 +27,10 @@ final class RespQueueAckCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("QACK", this::ack);
-        table.add("QNACK", this::nack);
-        table.add("QREJECT", this::reject);
-        table.add("QEXTEND", this::extend);
+        table.add(QueueDescriptors.ACK, this::ack);
+        table.add(QueueDescriptors.NACK, this::nack);
+        table.add(QueueDescriptors.REJECT, this::reject);
+        table.add(QueueDescriptors.EXTEND, this::extend);
     }
 
     private void ack(RespCommandContext call) {

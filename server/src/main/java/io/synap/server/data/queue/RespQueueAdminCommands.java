@@ -27,14 +27,15 @@ final class RespQueueAdminCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("QCREATE", this::create);
-        table.add("QDELETE", call -> number(call, queues.delete(call.nameAt(1), false)));
-        table.add("QPURGE", this::purge);
-        table.add("QPAUSE", call -> ok(call, queues.pause(call.nameAt(1), true)));
-        table.add("QRESUME", call -> ok(call, queues.pause(call.nameAt(1), false)));
-        table.add("QLEN", call -> call.reply().integer(report(call).depth()));
-        table.add("QSTATS", this::stats);
-        table.add("QLIST", this::list);
+        table.add(QueueDescriptors.CREATE, this::create);
+        table.add(QueueDescriptors.DELETE, call -> number(call, queues.delete(call.nameAt(1), false)));
+        table.add(QueueDescriptors.PURGE, this::purge);
+        table.add(QueueDescriptors.PAUSE, call -> ok(call, queues.pause(call.nameAt(1), true)));
+        table.add(QueueDescriptors.RESUME, call -> ok(call, queues.pause(call.nameAt(1), false)));
+        table.add(
+                QueueDescriptors.LEN, call -> call.reply().integer(report(call).depth()));
+        table.add(QueueDescriptors.STATS, this::stats);
+        table.add(QueueDescriptors.LIST, this::list);
     }
 
     private void create(RespCommandContext call) {

@@ -31,10 +31,10 @@ final class RespQueueDeadLetterCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("QDEAD", this::list);
-        table.add("QDEADGET", this::get);
-        table.add("QREDRIVE", this::redrive);
-        table.add("QREMOVE", this::remove);
+        table.add(QueueDescriptors.DEAD, this::list);
+        table.add(QueueDescriptors.DEADGET, this::get);
+        table.add(QueueDescriptors.REDRIVE, this::redrive);
+        table.add(QueueDescriptors.REMOVE, this::remove);
     }
 
     private void list(RespCommandContext call) {

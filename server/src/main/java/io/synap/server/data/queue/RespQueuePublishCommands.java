@@ -14,8 +14,8 @@ final class RespQueuePublishCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("QPUBLISH", this::publish);
-        table.add("QMPUBLISH", this::publishAll);
+        table.add(QueueDescriptors.PUBLISH, this::publish);
+        table.add(QueueDescriptors.MPUBLISH, this::publishAll);
     }
 
     /**

@@ -53,8 +53,8 @@ final class RespQueueReceiveCommand {
     }
 
     void register(RespCommandTable table) {
-        table.add("QRECEIVE", this::receive);
-        table.add("QCONSUME", this::consume);
+        table.add(QueueDescriptors.RECEIVE, this::receive);
+        table.add(QueueDescriptors.CONSUME, this::consume);
     }
 
     /**

@@ -38,10 +38,10 @@ final class RespFunctionCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("FCALL", ScriptRunner.checked(call -> run(call, false)));
-        table.add("FCALL_RO", ScriptRunner.checked(call -> run(call, true)));
+        table.add(ScriptDescriptors.FCALL, ScriptRunner.checked(call -> run(call, false)));
+        table.add(ScriptDescriptors.FCALL_RO, ScriptRunner.checked(call -> run(call, true)));
         table.add(
-                "FUNCTION",
+                ScriptDescriptors.FUNCTION,
                 new SubcommandDispatcher("FUNCTION")
                         .add("LOAD", -3, "Store a library; with REPLACE also if it exists.", changing(this::load))
                         .add("DELETE", 3, "Remove a library.", changing(this::delete))

@@ -19,12 +19,12 @@ final class RespScriptCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("EVAL", ScriptRunner.checked(call -> eval(call, false)));
-        table.add("EVAL_RO", ScriptRunner.checked(call -> eval(call, true)));
-        table.add("EVALSHA", ScriptRunner.checked(call -> evalDigest(call, false)));
-        table.add("EVALSHA_RO", ScriptRunner.checked(call -> evalDigest(call, true)));
+        table.add(ScriptDescriptors.EVAL, ScriptRunner.checked(call -> eval(call, false)));
+        table.add(ScriptDescriptors.EVAL_RO, ScriptRunner.checked(call -> eval(call, true)));
+        table.add(ScriptDescriptors.EVALSHA, ScriptRunner.checked(call -> evalDigest(call, false)));
+        table.add(ScriptDescriptors.EVALSHA_RO, ScriptRunner.checked(call -> evalDigest(call, true)));
         table.add(
-                "SCRIPT",
+                ScriptDescriptors.SCRIPT,
                 new SubcommandDispatcher("SCRIPT")
                         .add(
                                 "LOAD",

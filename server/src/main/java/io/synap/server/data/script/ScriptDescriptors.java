@@ -2,43 +2,48 @@ package io.synap.server.data.script;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RetrySafety;
-import java.util.List;
 import java.util.Locale;
 
 /** The commands on scripts and functions. Each command that a script calls needs its own permissions. Immutable. */
 public final class ScriptDescriptors {
     private static final KeySpec KEYS = KeySpec.NONE.counted(2);
 
-    public static final List<CommandSpec> ALL = List.of(
-            run("EVAL", "Runs a Lua script.").with(CommandTrait.RETURNS_DATA),
-            run("EVALSHA", "Runs a cached Lua script by its digest.").with(CommandTrait.RETURNS_DATA),
-            run("FCALL", "Runs a function.").with(CommandTrait.RETURNS_DATA),
-            read("EVAL_RO", "Runs a Lua script that only reads.").with(CommandTrait.RETURNS_DATA),
-            read("EVALSHA_RO", "Runs a cached Lua script that only reads.").with(CommandTrait.RETURNS_DATA),
-            read("FCALL_RO", "Runs a function that only reads.").with(CommandTrait.RETURNS_DATA),
-            command("SCRIPT", "Loads, finds, removes and stops scripts.").redis("SCRIPT", -2, KeySpec.NONE),
-            command("FUNCTION", "Loads, lists, removes and stops functions.").redis("FUNCTION", -2, KeySpec.NONE));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.SCRIPT);
+
+    static final CommandSpec EVAL = run("EVAL", "Runs a Lua script.");
+    static final CommandSpec EVALSHA = run("EVALSHA", "Runs a cached Lua script by its digest.");
+    static final CommandSpec FCALL = run("FCALL", "Runs a function.");
+    static final CommandSpec EVAL_RO = read("EVAL_RO", "Runs a Lua script that only reads.");
+    static final CommandSpec EVALSHA_RO = read("EVALSHA_RO", "Runs a cached Lua script that only reads.");
+    static final CommandSpec FCALL_RO = read("FCALL_RO", "Runs a function that only reads.");
+    static final CommandSpec SCRIPT =
+            command("SCRIPT", "Loads, finds, removes and stops scripts.").redis("SCRIPT", -2, KeySpec.NONE);
+    static final CommandSpec FUNCTION =
+            command("FUNCTION", "Loads, lists, removes and stops functions.").redis("FUNCTION", -2, KeySpec.NONE);
 
     private ScriptDescriptors() {}
 
     private static CommandSpec run(String name, String summary) {
         return command(name, summary)
                 .redis(name, -3, KEYS, CommandFlag.NOSCRIPT)
+                .with(CommandTrait.RETURNS_DATA)
                 .retried(RetrySafety.NEVER);
     }
 
     private static CommandSpec command(String name, String summary) {
-        return CommandSpec.other(
-                        CommandFamily.SCRIPT, Permission.READ, "script." + name.toLowerCase(Locale.ROOT), summary)
+        return ALL.other(Permission.READ, "script." + name.toLowerCase(Locale.ROOT), summary)
                 .unnamed();
     }
 
     private static CommandSpec read(String name, String summary) {
-        return command(name, summary).redis(name, -3, KEYS, CommandFlag.READONLY, CommandFlag.NOSCRIPT);
+        return command(name, summary)
+                .redis(name, -3, KEYS, CommandFlag.READONLY, CommandFlag.NOSCRIPT)
+                .with(CommandTrait.RETURNS_DATA);
     }
 }

@@ -2,22 +2,33 @@ package io.synap.server.data.stream;
 
 import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.FAST;
+import static io.synap.protocol.command.CommonFields.CREATED_AT;
 import static io.synap.protocol.command.CommonFields.PAGE_METADATA;
 import static io.synap.protocol.command.CommonFields.PAGING;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.CommonFields.WAIT_MS;
 import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
+import static io.synap.protocol.operation.SharedGroupOperation.Config.MILLIS_MAX;
 import static io.synap.server.core.command.DeliveryFields.BACKOFF;
 import static io.synap.server.core.command.DeliveryFields.CONSUMER;
+import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS;
+import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS_MAX;
 import static io.synap.server.core.command.DeliveryFields.DEAD_LETTER_FILTER;
 import static io.synap.server.core.command.DeliveryFields.DEATH_REASON;
+import static io.synap.server.core.command.DeliveryFields.DELAYED;
 import static io.synap.server.core.command.DeliveryFields.DELIVERY_COUNT;
 import static io.synap.server.core.command.DeliveryFields.DELIVERY_ERROR;
 import static io.synap.server.core.command.DeliveryFields.ITEM_RESULTS;
@@ -26,193 +37,301 @@ import static io.synap.server.core.command.DeliveryFields.PURGED;
 import static io.synap.server.core.command.DeliveryFields.RATE_PER_SECOND;
 import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
+import static io.synap.server.core.command.DeliveryFields.REDELIVERED;
 import static io.synap.server.core.command.DeliveryFields.REDRIVE_LIMIT;
-import static io.synap.server.core.command.DeliveryFields.REDRIVE_STATE;
 import static io.synap.server.core.command.DeliveryFields.RELEASE;
-import static io.synap.server.data.stream.ConsumerGroupFields.DELAY_MS;
-import static io.synap.server.data.stream.ConsumerGroupFields.DELIVERED_TO;
-import static io.synap.server.data.stream.ConsumerGroupFields.DELIVERY;
-import static io.synap.server.data.stream.ConsumerGroupFields.DIED_AT;
-import static io.synap.server.data.stream.ConsumerGroupFields.EXTEND_LEASE_MS;
-import static io.synap.server.data.stream.ConsumerGroupFields.GROUP;
-import static io.synap.server.data.stream.ConsumerGroupFields.HANDED_OUT_AT;
-import static io.synap.server.data.stream.ConsumerGroupFields.HISTORY;
-import static io.synap.server.data.stream.ConsumerGroupFields.LAST_ERROR;
-import static io.synap.server.data.stream.ConsumerGroupFields.LEASE_MS;
-import static io.synap.server.data.stream.ConsumerGroupFields.OFFSETS;
-import static io.synap.server.data.stream.ConsumerGroupFields.PENDING_EVENTS;
-import static io.synap.server.data.stream.ConsumerGroupFields.RESUME;
-import static io.synap.server.data.stream.ConsumerGroupFields.ROOM_GROUP;
-import static io.synap.server.data.stream.ConsumerGroupFields.SESSION_TIMEOUT_MS;
-import static io.synap.server.data.stream.ConsumerGroupFields.SESSION_TIMEOUT_SECS;
-import static io.synap.server.data.stream.ConsumerGroupFields.SHARED_GROUP_SETTINGS;
-import static io.synap.server.data.stream.ConsumerGroupFields.STATE;
-import static io.synap.server.data.stream.ConsumerGroupFields.STRATEGY;
-import static io.synap.server.data.stream.ConsumerGroupFields.TYPE;
-import static io.synap.server.data.stream.StreamFields.FROM;
-import static io.synap.server.data.stream.StreamFields.OFFSET;
-import static io.synap.server.data.stream.StreamFields.ROOM;
-import static io.synap.server.data.stream.StreamFields.STREAM_ID;
+import static io.synap.server.data.stream.StreamDescriptors.FROM;
+import static io.synap.server.data.stream.StreamDescriptors.GENERATION;
+import static io.synap.server.data.stream.StreamDescriptors.LAST_STREAM_ID;
+import static io.synap.server.data.stream.StreamDescriptors.NAME;
+import static io.synap.server.data.stream.StreamDescriptors.OFFSET;
+import static io.synap.server.data.stream.StreamDescriptors.PARTITION_ID;
+import static io.synap.server.data.stream.StreamDescriptors.ROOM;
+import static io.synap.server.data.stream.StreamDescriptors.STORED_EVENT;
+import static io.synap.server.data.stream.StreamDescriptors.STREAM_ID;
 
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import java.util.List;
+import io.synap.server.core.command.DeliveryFields;
 
-/** The commands on the consumer groups of a room. Immutable. */
+/** The commands and fields of the consumer groups of a room. Immutable. */
 public final class SharedGroupDescriptors {
-    public static final List<CommandSpec> ALL = List.of(
-            CommandSpec.other(CommandFamily.STREAM, Permission.CONFIGURE, "stream.xgroup", "Manages consumer groups.")
-                    .redis("XGROUP", -2, KeySpec.AFTER_SUBCOMMAND)
-                    .unnamed()
-                    .countedAs("group"),
-            read("groups", "Lists the groups of a room.")
-                    .takes(PAGING)
-                    .answers(pageOf(ROOM_GROUP, "The groups."))
-                    .countedAs("group")
-                    .at(get("/api/v1/streams/{room}/groups")),
-            read("group", "Returns the settings, the position and the figures of a group.")
-                    .answers(ROOM_GROUP)
-                    .of(ResourceKind.GROUP, GROUP)
-                    .at(get("/api/v1/streams/{room}/groups/{group}")),
-            configure("group_create", "Creates a group, or changes its settings.")
-                    .takes(optional(
-                            TYPE, FROM, SHARED_GROUP_SETTINGS, STRATEGY, SESSION_TIMEOUT_SECS, SESSION_TIMEOUT_MS))
-                    .answers(ROOM_GROUP)
-                    .of(ResourceKind.GROUP, GROUP)
-                    .retried(RetrySafety.FREELY)
-                    .countedAs("group")
-                    .at(put("/api/v1/streams/{room}/groups/{group}")),
-            configure("group_delete", "Removes a group.")
-                    .answers(SUCCESS)
-                    .of(ResourceKind.GROUP, GROUP)
-                    .countedAs("group")
-                    .at(delete("/api/v1/streams/{room}/groups/{group}").status(204)),
-            ofGroup("receive", "Delivers events of a group to a consumer, and can wait for them.")
-                    .takes(
-                            CONSUMER,
-                            optional(
-                                    integer("limit", "The most events to receive.")
-                                            .atLeast(1),
-                                    LEASE_MS,
-                                    NO_ACK,
-                                    WAIT_MS))
-                    .answers(array("data", DELIVERY, "The events; empty if there is none."))
-                    .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-                    .at(post("/api/v1/streams/{room}/groups/{group}/receive")),
-            CommandSpec.write(
-                            CommandFamily.STREAM,
-                            "stream.xreadgroup",
-                            "Delivers events of a group to a consumer, and can wait for them.")
-                    .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-                    .needs(Permission.READ)
-                    .redis("XREADGROUP", -7, KeySpec.AFTER_STREAMS, BLOCKING)
-                    .unnamed()
-                    .countedAs("receive"),
-            ofGroup("ack", "Acknowledges deliveries of a group.")
-                    .takes(RECEIPTS)
-                    .answers(ITEM_RESULTS)
-                    .retried(RetrySafety.IN_SESSION)
-                    .redis("XACK", -4, KeySpec.ONE, FAST)
-                    .at(post("/api/v1/streams/{room}/groups/{group}/ack")),
-            ofGroup("nack", "Returns events to the group, at once or after a delay.")
-                    .takes(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR))
-                    .answers(ITEM_RESULTS)
-                    .retried(RetrySafety.IN_SESSION)
-                    .at(post("/api/v1/streams/{room}/groups/{group}/nack")),
-            ofGroup("reject", "Turns deliveries into dead letters.")
-                    .takes(RECEIPTS, optional(DELIVERY_ERROR))
-                    .answers(ITEM_RESULTS)
-                    .retried(RetrySafety.IN_SESSION)
-                    .at(post("/api/v1/streams/{room}/groups/{group}/reject")),
-            ofGroup("extend", "Extends the leases of deliveries.")
-                    .takes(RECEIPTS, EXTEND_LEASE_MS)
-                    .answers(ITEM_RESULTS)
-                    .retried(RetrySafety.IN_SESSION)
-                    .at(post("/api/v1/streams/{room}/groups/{group}/extend")),
-            read("pending", "Lists the deliveries that are not acknowledged.")
-                    .takes(optional(CONSUMER), PAGING)
-                    .answers(PENDING_EVENTS, PAGE_METADATA)
-                    .of(ResourceKind.GROUP, GROUP)
-                    .redis("XPENDING", -3, KeySpec.ONE)
-                    .at(get("/api/v1/streams/{room}/groups/{group}/pending")),
-            ofGroup("xclaim", "Transfers pending deliveries to another consumer.")
-                    .redis("XCLAIM", -6, KeySpec.ONE, FAST)
-                    .unnamed()
-                    .countedAs("claim")
-                    .with(CommandTrait.RETURNS_DATA),
-            ofGroup("xautoclaim", "Transfers deliveries that have been pending for long to another consumer.")
-                    .redis("XAUTOCLAIM", -6, KeySpec.ONE, FAST)
-                    .unnamed()
-                    .countedAs("claim")
-                    .with(CommandTrait.RETURNS_DATA),
-            read("dead", "Lists the dead letters of a group.")
-                    .takes(PAGING)
-                    .answers(PENDING_EVENTS, PAGE_METADATA)
-                    .of(ResourceKind.GROUP, GROUP)
-                    .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters")),
-            read("deadget", "Returns a dead letter of a group.")
-                    .takes(OFFSET)
-                    .answers(
-                            OFFSET,
-                            STREAM_ID,
-                            RECEIPT,
-                            STATE,
-                            DELIVERED_TO,
-                            DELIVERY_COUNT,
-                            HANDED_OUT_AT,
-                            DEATH_REASON,
-                            DIED_AT,
-                            LAST_ERROR,
-                            HISTORY)
-                    .of(ResourceKind.GROUP, GROUP)
-                    .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}")),
-            ofGroup("redrive", "Delivers dead letters again.")
-                    .counts(RateLimitClass.EXPENSIVE)
-                    .needs(Permission.WRITE)
-                    .takes(optional(OFFSETS), DEAD_LETTER_FILTER, optional(RESUME, REDRIVE_LIMIT, RATE_PER_SECOND))
-                    .answers(optional(ITEM_RESULTS, REDRIVE_STATE))
-                    .at(post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")),
-            read("redrive_state", "Returns the progress of delivering dead letters again.")
-                    .answers(REDRIVE_STATE)
-                    .of(ResourceKind.GROUP, GROUP)
-                    .countedAs("redrive")
-                    .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")),
-            ofGroup("redrive_stop", "Stops delivering dead letters again.")
-                    .needs(Permission.WRITE)
-                    .answers(SUCCESS)
-                    .retried(RetrySafety.FREELY)
-                    .countedAs("redrive")
-                    .at(delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
-                            .status(204)),
-            ofGroup("purge", "Removes the dead letters of a group.")
-                    .needs(Permission.WRITE)
-                    .takes(optional(OFFSETS), DEAD_LETTER_FILTER)
-                    .answers(PURGED)
-                    .at(post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge")));
+    // Arguments.
+    public static final Field GROUP = string("group", "The name of the group.");
+    public static final Field TYPE = string(
+                    "type", "Whether the group divides events or partitions; shared by default.")
+            .oneOf("shared", "exclusive");
+    public static final Field LEASE_MS = integer(
+                    "lease_ms",
+                    "How long a consumer has for an event. 0 is no limit for a group, and the group's setting for one"
+                            + " request.")
+            .range(0, MILLIS_MAX);
+    public static final Field MAX_DELIVERIES = integer(
+                    "max_deliveries",
+                    "The failed deliveries after which an event becomes a dead letter; 0 for no limit.")
+            .range(0, Integer.MAX_VALUE);
+    public static final Field BACKOFF_MIN_MS =
+            integer("backoff_min_ms", "The first backoff; 0 for none.").range(0, MILLIS_MAX);
+    public static final Field BACKOFF_MAX_MS =
+            integer("backoff_max_ms", "The longest backoff.").range(0, MILLIS_MAX);
+    public static final Field PROTECTS_EVENTS =
+            flag("protects_events", "Retention keeps an event until the group is done with it.");
+    public static final Field PENDING_MAX = integer("pending_max", "The most events that are delivered and not done.")
+            .atLeast(1);
+    public static final Field STRATEGY = string("strategy", "How an exclusive group assigns the partitions.")
+            .oneOf("round_robin", "range", "sticky");
+    public static final Field SESSION_TIMEOUT_MS =
+            integer("session_timeout_ms", "A member that sends nothing for so long is removed.");
+    public static final Field PARTITION_COUNT = integer("partition_count", "The number of partitions.");
+    public static final Field MEMBER_ID = string("member_id", "The name of the member.");
+    public static final Field SESSION_TIMEOUT_SECS = integer("session_timeout_secs", "The same in seconds.");
+    public static final Field DELAY_MS =
+            integer("delay_ms", "The time until it is delivered again.").range(0, MILLIS_MAX);
+    public static final Field EXTEND_LEASE_MS =
+            integer("lease_ms", "The new lease, which starts now.").range(1, MILLIS_MAX);
+    public static final Field OFFSETS =
+            array("offsets", INTEGER, "The offsets of the dead letters, in place of a filter.");
+    public static final Field RESUME = flag("resume", "Continue a redrive that has stopped.");
+
+    // Members of results.
+    public static final Field LAG = integer("lag", "The number of events that the group has yet to read.");
+    private static final Field PENDING = integer("pending", "The number of events that are delivered and not done.");
+    static final Field STATE = string("state", "The state of the delivery or the group.");
+    public static final Field MEMBER_COUNT = integer("member_count", "The number of members.");
+    public static final Field COMMITTED_PARTITIONS =
+            integer("committed_partitions", "The number of partitions with a committed offset.");
+    public static final Field LAST_REBALANCE_SECS = integer(
+                    "last_rebalance_secs", "The seconds since the generation began.")
+            .orNull();
+    public static final Field PARTITIONS = array("partitions", INTEGER, "The partitions of the member.");
+    public static final Field MEMBER_EPOCH =
+            integer("member_epoch", "Distinguishes the member from earlier members with its name.");
+    public static final Field REVOKED =
+            array("revoked", INTEGER, "The partitions that the member must release, by joining again.");
+    public static final Field COMMITTED_OFFSET = integer(
+                    "offset", "The committed offset: that of the next event to read.")
+            .orNull();
+    public static final Field FIRST_OFFSET =
+            integer("first_offset", "The offset of the oldest event.").orNull();
+    public static final Field END_OFFSET =
+            integer("next_offset", "The offset that the next event gets.").orNull();
+    public static final Field PARTITION_LAG = integer("lag", "The number of events that the group has yet to read.")
+            .orNull();
+    static final Field DELIVERED_TO =
+            string("consumer", "The consumer of the delivery.").orNull();
+    static final Field HANDED_OUT_AT = integer("handed_out_at", "The time of the last delivery.");
+    static final Field DIED_AT = integer("died_at", "When it became a dead letter.");
+    static final Field LAST_ERROR =
+            string("last_error", "The error of the last failed delivery.").orNull();
+
+    // Objects, and groups of fields.
+    static final FieldSchema SHARED_GROUP_SETTINGS = type(
+            "SharedGroupSettings",
+            LEASE_MS,
+            MAX_DELIVERIES,
+            BACKOFF_MIN_MS,
+            BACKOFF_MAX_MS,
+            PROTECTS_EVENTS,
+            DEAD_LETTERS_MAX,
+            PENDING_MAX);
+    private static final FieldSchema CONSUMER_INFO =
+            type("Consumer", NAME, PENDING, integer("seen_at", "The time of its last request."));
+    private static final FieldSchema GROUP_MEMBER = type(
+            "GroupMember",
+            MEMBER_ID,
+            SESSION_TIMEOUT_MS,
+            integer("session_expires_at", "When the member is removed unless it sends a heartbeat."),
+            PARTITIONS,
+            optional(MEMBER_EPOCH, REVOKED));
+    public static final Field MEMBERS = array("members", GROUP_MEMBER, "The members.");
+    public static final FieldSchema PARTITION_PROGRESS = type(
+            "PartitionProgress",
+            PARTITION_ID,
+            optional(string("member_id", "The member that has the partition.").orNull()),
+            COMMITTED_OFFSET,
+            optional(FIRST_OFFSET, END_OFFSET, PARTITION_LAG));
+    public static final Field STATS_PARTITIONS =
+            array("partitions", PARTITION_PROGRESS, "The progress in each partition.");
+    static final FieldSchema ROOM_GROUP = type(
+            "RoomGroup",
+            GROUP,
+            ROOM,
+            TYPE,
+            LAG,
+            optional(
+                    integer("cursor", "The offset of the next event to deliver."),
+                    LAST_STREAM_ID,
+                    PENDING,
+                    integer("available", "How many of them can be delivered again now."),
+                    DELAYED,
+                    DEAD_LETTERS,
+                    array("consumers", CONSUMER_INFO, "The consumers."),
+                    map("counts", INTEGER, "How often each thing has happened since the group was created."),
+                    field("settings", SHARED_GROUP_SETTINGS, "The settings of a shared group."),
+                    STATE,
+                    STRATEGY,
+                    SESSION_TIMEOUT_MS,
+                    GENERATION,
+                    MEMBER_COUNT,
+                    PARTITION_COUNT,
+                    COMMITTED_PARTITIONS,
+                    LAST_REBALANCE_SECS,
+                    CREATED_AT,
+                    MEMBERS,
+                    STATS_PARTITIONS));
+    static final FieldSchema DELIVERY = type(
+            "Delivery",
+            RECEIPT,
+            DELIVERY_COUNT,
+            REDELIVERED,
+            integer("lease_ends_at", "The end of the lease or the delay.").orNull(),
+            STORED_EVENT);
+    private static final FieldSchema DELIVERY_HISTORY = type(
+            "DeliveryHistory",
+            integer("ended_at", "When the delivery ended."),
+            string("how", "How it ended, such as rejected."),
+            DELIVERED_TO);
+    static final Field HISTORY = array("history", DELIVERY_HISTORY, "How its last deliveries ended.");
+    private static final FieldSchema PENDING_EVENT = type(
+            "PendingEvent",
+            OFFSET,
+            STREAM_ID,
+            RECEIPT,
+            STATE,
+            DELIVERED_TO,
+            DELIVERY_COUNT,
+            HANDED_OUT_AT,
+            optional(integer("deadline", "The end of the lease or the delay.").orNull(), DEATH_REASON, DIED_AT),
+            LAST_ERROR,
+            HISTORY);
+    static final Field PENDING_EVENTS = array("data", PENDING_EVENT, "The events.");
+
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
+    private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, ROOM);
+    private static final CommandGroup ON_GROUP = ON_ROOM.of(ResourceKind.GROUP, GROUP);
+    private static final CommandGroup SETTLING = ON_GROUP.each(command ->
+            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).answers(ITEM_RESULTS));
+
+    public static final CommandSpec XGROUP = ALL.other(
+                    Permission.CONFIGURE, "stream.xgroup", "Manages consumer groups.")
+            .redisOnly("XGROUP", -2, KeySpec.AFTER_SUBCOMMAND)
+            .countedAs("group");
+    public static final CommandSpec GROUPS = ON_ROOM.read("stream.groups", "Lists the groups of a room.")
+            .takes(PAGING)
+            .answers(pageOf(ROOM_GROUP, "The groups."))
+            .countedAs("group")
+            .at(get("/api/v1/streams/{room}/groups"));
+    public static final CommandSpec GROUP_COMMAND = ON_GROUP.read(
+                    "stream.group", "Returns the settings, the position and the figures of a group.")
+            .answers(ROOM_GROUP)
+            .at(get("/api/v1/streams/{room}/groups/{group}"));
+    public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
+                    "stream.group_create", "Creates a group, or changes its settings.")
+            .takes(optional(TYPE, FROM, SHARED_GROUP_SETTINGS, STRATEGY, SESSION_TIMEOUT_SECS, SESSION_TIMEOUT_MS))
+            .answers(ROOM_GROUP)
+            .retried(RetrySafety.FREELY)
+            .countedAs("group")
+            .at(put("/api/v1/streams/{room}/groups/{group}"));
+    public static final CommandSpec GROUP_DELETE = ON_GROUP.configure("stream.group_delete", "Removes a group.")
+            .answers(SUCCESS)
+            .countedAs("group")
+            .at(delete("/api/v1/streams/{room}/groups/{group}").status(204));
+    public static final CommandSpec RECEIVE = ON_GROUP.write(
+                    "stream.receive", "Delivers events of a group to a consumer, and can wait for them.")
+            .needs(Permission.READ)
+            .takes(
+                    CONSUMER,
+                    optional(integer("limit", "The most events to receive.").atLeast(1), LEASE_MS, NO_ACK, WAIT_MS))
+            .answers(array("data", DELIVERY, "The events; empty if there is none."))
+            .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
+            .at(post("/api/v1/streams/{room}/groups/{group}/receive"));
+    public static final CommandSpec XREADGROUP = ALL.write(
+                    "stream.xreadgroup", "Delivers events of a group to a consumer, and can wait for them.")
+            .needs(Permission.READ)
+            .redisOnly("XREADGROUP", -7, KeySpec.AFTER_STREAMS, BLOCKING)
+            .countedAs("receive")
+            .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS);
+    public static final CommandSpec ACK = SETTLING.write("stream.ack", "Acknowledges deliveries of a group.")
+            .takes(RECEIPTS)
+            .redis("XACK", -4, KeySpec.ONE, FAST)
+            .at(post("/api/v1/streams/{room}/groups/{group}/ack"));
+    public static final CommandSpec NACK = SETTLING.write(
+                    "stream.nack", "Returns events to the group, at once or after a delay.")
+            .takes(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR))
+            .at(post("/api/v1/streams/{room}/groups/{group}/nack"));
+    public static final CommandSpec REJECT = SETTLING.write("stream.reject", "Turns deliveries into dead letters.")
+            .takes(RECEIPTS, optional(DELIVERY_ERROR))
+            .at(post("/api/v1/streams/{room}/groups/{group}/reject"));
+    public static final CommandSpec EXTEND = SETTLING.write("stream.extend", "Extends the leases of deliveries.")
+            .takes(RECEIPTS, EXTEND_LEASE_MS)
+            .at(post("/api/v1/streams/{room}/groups/{group}/extend"));
+    public static final CommandSpec PENDING_COMMAND = ON_GROUP.read(
+                    "stream.pending", "Lists the deliveries that are not acknowledged.")
+            .takes(optional(CONSUMER), PAGING)
+            .answers(PENDING_EVENTS, PAGE_METADATA)
+            .redis("XPENDING", -3, KeySpec.ONE)
+            .at(get("/api/v1/streams/{room}/groups/{group}/pending"));
+    public static final CommandSpec XCLAIM = ON_GROUP.write(
+                    "stream.xclaim", "Transfers pending deliveries to another consumer.")
+            .needs(Permission.READ)
+            .redisOnly("XCLAIM", -6, KeySpec.ONE, FAST)
+            .countedAs("claim")
+            .with(CommandTrait.RETURNS_DATA);
+    public static final CommandSpec XAUTOCLAIM = ON_GROUP.write(
+                    "stream.xautoclaim", "Transfers deliveries that have been pending for long to another consumer.")
+            .needs(Permission.READ)
+            .redisOnly("XAUTOCLAIM", -6, KeySpec.ONE, FAST)
+            .countedAs("claim")
+            .with(CommandTrait.RETURNS_DATA);
+    public static final CommandSpec DEAD = ON_GROUP.read("stream.dead", "Lists the dead letters of a group.")
+            .takes(PAGING)
+            .answers(PENDING_EVENTS, PAGE_METADATA)
+            .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
+    public static final CommandSpec DEADGET = ON_GROUP.read("stream.deadget", "Returns a dead letter of a group.")
+            .takes(OFFSET)
+            .answers(
+                    OFFSET,
+                    STREAM_ID,
+                    RECEIPT,
+                    STATE,
+                    DELIVERED_TO,
+                    DELIVERY_COUNT,
+                    HANDED_OUT_AT,
+                    DEATH_REASON,
+                    DIED_AT,
+                    LAST_ERROR,
+                    HISTORY)
+            .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
+    public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Delivers dead letters again.")
+            .counts(RateLimitClass.EXPENSIVE)
+            .takes(optional(OFFSETS), DEAD_LETTER_FILTER, optional(RESUME, REDRIVE_LIMIT, RATE_PER_SECOND))
+            .answers(optional(ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))
+            .at(post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
+    public static final CommandSpec REDRIVE_STATE = ON_GROUP.read(
+                    "stream.redrive_state", "Returns the progress of delivering dead letters again.")
+            .answers(DeliveryFields.REDRIVE_STATE)
+            .countedAs("redrive")
+            .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
+    public static final CommandSpec REDRIVE_STOP = ON_GROUP.write(
+                    "stream.redrive_stop", "Stops delivering dead letters again.")
+            .answers(SUCCESS)
+            .retried(RetrySafety.FREELY)
+            .countedAs("redrive")
+            .at(delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
+                    .status(204));
+    public static final CommandSpec PURGE = ON_GROUP.write("stream.purge", "Removes the dead letters of a group.")
+            .takes(optional(OFFSETS), DEAD_LETTER_FILTER)
+            .answers(PURGED)
+            .at(post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
 
     private SharedGroupDescriptors() {}
-
-    private static CommandSpec read(String verb, String summary) {
-        return CommandSpec.read(CommandFamily.STREAM, "stream." + verb, summary).of(ResourceKind.ROOM, ROOM);
-    }
-
-    private static CommandSpec configure(String verb, String summary) {
-        return CommandSpec.configure(CommandFamily.STREAM, "stream." + verb, summary)
-                .of(ResourceKind.ROOM, ROOM);
-    }
-
-    private static CommandSpec ofGroup(String verb, String summary) {
-        return write(verb, summary).of(ResourceKind.GROUP, GROUP).needs(Permission.READ);
-    }
-
-    private static CommandSpec write(String verb, String summary) {
-        return CommandSpec.write(CommandFamily.STREAM, "stream." + verb, summary)
-                .of(ResourceKind.ROOM, ROOM);
-    }
 }

@@ -6,66 +6,183 @@ import static io.synap.protocol.command.CommandFlag.FAST;
 import static io.synap.protocol.command.CommonFields.COUNT;
 import static io.synap.protocol.command.CommonFields.CREATED;
 import static io.synap.protocol.command.CommonFields.CREATED_AT;
+import static io.synap.protocol.command.CommonFields.ENCODING;
 import static io.synap.protocol.command.CommonFields.LIMIT;
+import static io.synap.protocol.command.CommonFields.PAGE_LIMIT;
 import static io.synap.protocol.command.CommonFields.PAGING;
 import static io.synap.protocol.command.CommonFields.PREFIX;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.CommonFields.WAIT_MS;
 import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 import static io.synap.server.core.command.DeliveryFields.FORCE;
+import static io.synap.server.core.command.DeliveryFields.INTERNAL;
 import static io.synap.server.core.command.DeliveryFields.INTERNAL_NAMES;
-import static io.synap.server.data.stream.StreamFields.APPENDED_EVENT;
-import static io.synap.server.data.stream.StreamFields.APPENDED_EVENTS;
-import static io.synap.server.data.stream.StreamFields.APPROXIMATE;
-import static io.synap.server.data.stream.StreamFields.COMPACTION;
-import static io.synap.server.data.stream.StreamFields.CORRELATION_ID;
-import static io.synap.server.data.stream.StreamFields.DELETED;
-import static io.synap.server.data.stream.StreamFields.EVENTS;
-import static io.synap.server.data.stream.StreamFields.EVENT_CURSOR;
-import static io.synap.server.data.stream.StreamFields.EVENT_PAGE_METADATA;
-import static io.synap.server.data.stream.StreamFields.FOUND_EVENTS;
-import static io.synap.server.data.stream.StreamFields.FROM;
-import static io.synap.server.data.stream.StreamFields.FROM_OFFSET;
-import static io.synap.server.data.stream.StreamFields.GENERATION;
-import static io.synap.server.data.stream.StreamFields.ID;
-import static io.synap.server.data.stream.StreamFields.MAX_OFFSET;
-import static io.synap.server.data.stream.StreamFields.MESSAGE_COUNT;
-import static io.synap.server.data.stream.StreamFields.MIN_OFFSET;
-import static io.synap.server.data.stream.StreamFields.NAME;
-import static io.synap.server.data.stream.StreamFields.NEW_EVENT;
-import static io.synap.server.data.stream.StreamFields.NEXT_OFFSET;
-import static io.synap.server.data.stream.StreamFields.OFFSET;
-import static io.synap.server.data.stream.StreamFields.RETENTION;
-import static io.synap.server.data.stream.StreamFields.REVERSE;
-import static io.synap.server.data.stream.StreamFields.ROOM;
-import static io.synap.server.data.stream.StreamFields.ROOM_INFO;
-import static io.synap.server.data.stream.StreamFields.STORED_EVENT;
-import static io.synap.server.data.stream.StreamFields.SUBSCRIBER;
-import static io.synap.server.data.stream.StreamFields.TRIM_LIMIT;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
-import java.util.List;
-import java.util.Locale;
 
-/** The commands on rooms and their events. Immutable. */
+/** The commands and fields of rooms and their events. Immutable. */
 public final class StreamDescriptors {
+    // Arguments.
+    public static final Field ROOM = string("room", "The name of the room.");
+    public static final Field EVENT = string("event", "The type of the event.");
+    public static final Field DATA =
+            any("data", "The payload: any JSON. The short routes return its text as an array of bytes.");
+    public static final Field DATA_BASE64 = string("data_base64", "The payload as base64, in place of data.");
+    public static final Field KEY = string("key", "The key for compaction and for the choice of a partition.");
+    public static final Field HEADERS = map("headers", ANY, "Values that the server stores with the event.");
+    public static final Field STREAM_ID =
+            string("stream_id", "The id of the event in the Redis protocol: milliseconds and a number.");
+    public static final Field FIELDS = map("fields", ANY, "Further fields by their names.");
+    public static final Field ID = string("id", "The id of the event, room:epoch:offset. It is unique in the server.");
+    public static final Field OFFSET = integer("offset", "The position of the event in its room.");
+    public static final Field APPROXIMATE = flag("approximate", "Remove only whole blocks, which is faster.");
+    public static final Field TRIM_LIMIT = integer("limit", "The most events to remove.");
+    public static final Field FROM_OFFSET =
+            integer("from_offset", "The offset of the first event.").atLeast(0);
+    public static final Field SUBSCRIBER = string("subscriber", "The name of the reader.");
+    public static final Field FROM = string(
+            "from",
+            "Where to start: first, last, next, an offset, a stream id, or a time such as 2026-01-31T12:00:00Z.");
+    public static final Field REVERSE = flag("reverse", "Read from newer to older events.");
+    public static final Field CORRELATION_ID = string("correlation_id", "Only events with this correlation id.");
+    public static final Field EVENT_CURSOR = string("cursor", "Continue after this cursor.");
+    public static final Field RETENTION_COUNT =
+            integer("count", "The most events; null or 0 for no limit.").orNull();
+    public static final Field BYTES =
+            integer("bytes", "The most bytes; null or 0 for no limit.").orNull();
+    public static final Field AGE_MS =
+            integer("age_ms", "The greatest age; null or 0 for no limit.").orNull();
+    public static final Field COMPACTION = string(
+                    "compaction", "With key, an event replaces the previous event with its key.")
+            .oneOf("none", "key");
+    public static final Field EPOCH = integer("epoch", "Distinguishes the room from earlier rooms with its name.");
+    public static final Field GENERATION =
+            integer("generation", "It grows with each change of the members or of their partitions.");
+    public static final Field PARTITION_ID = integer("partition_id", "The number of the partition, from 0.");
+    public static final Field EVENT_TYPE = string("event_type", "The type of the event.");
+    public static final Field TIME = string("time", "For server-sent events: start at this time.");
+    public static final Field CREATE = flag("create", "For server-sent events: create the room if it does not exist.");
+
+    // Members of results.
+    public static final Field NEXT_OFFSET = integer("next_offset", "The offset that follows.");
+    static final Field LAST_STREAM_ID = string("last_stream_id", "The stream id of the last event.");
+    static final Field NAME = string("name", "The name.");
+    public static final Field MESSAGE_COUNT = integer("message_count", "The number of events.");
+    public static final Field MIN_OFFSET = integer("min_offset", "The offset of the oldest event.");
+    public static final Field MAX_OFFSET = integer("max_offset", "The offset of the newest event.");
+    public static final Field DELETED = string("deleted", "The name of what was deleted.");
+
+    // Objects, and groups of fields.
+    private static final FieldSchema EVENT_METADATA = type(
+            "EventMetadata",
+            optional(
+                    CORRELATION_ID.about("Connects the events of one transaction."),
+                    string("causation_id", "The id of the event that has caused this one."),
+                    string("request_id", "Metadata that the server stores with the event."),
+                    string("user_id", "Metadata that the server stores with the event."),
+                    string("source", "Metadata that the server stores with the event."),
+                    any("version", "The version of the event's format."),
+                    string("aggregate_id", "Metadata that the server stores with the event."),
+                    string("aggregate_type", "Metadata that the server stores with the event.")));
+    public static final Field METADATA = field(
+            "metadata",
+            EVENT_METADATA,
+            "Where the event comes from. In a request these fields can also stand beside data.");
+    public static final FieldSchema NEW_EVENT = type(
+            "NewEvent",
+            optional(EVENT, DATA, DATA_BASE64, KEY, HEADERS, METADATA, STREAM_ID),
+            EVENT_METADATA,
+            optional(FIELDS));
+    public static final Field EVENTS = array("events", NEW_EVENT, "Several events, in place of the other fields.");
+    private static final FieldSchema RETENTION_LIMITS = type("Retention", optional(RETENTION_COUNT, BYTES, AGE_MS));
+    public static final Field RETENTION = field("retention", RETENTION_LIMITS, "Which events are kept.");
+    public static final FieldSchema NEW_TOPIC_EVENT =
+            type("NewTopicEvent", NEW_EVENT, optional(EVENT_TYPE, PARTITION_ID));
+    public static final FieldSchema ROOM_QUERY = optional(
+            FROM,
+            TIME,
+            EVENT_CURSOR,
+            EPOCH,
+            OFFSET.about("For server-sent events: the offset of the last event received, together with epoch."),
+            CREATE,
+            flag("presence", "For server-sent events: also send joins and leaves."),
+            string("member", "For server-sent events: join the room with this name."));
+    static final FieldSchema APPENDED_EVENT = type("AppendedEvent", ID, STREAM_ID, OFFSET);
+    static final Field APPENDED_EVENTS = array("events", APPENDED_EVENT, "One item for each event.");
+    private static final FieldSchema EVENT_FIELD = type(
+            "EventField",
+            optional(
+                    NAME.about("The name of the field."),
+                    string("name_base64", "The field as base64, if it is not UTF-8."),
+                    any("value", "Its value."),
+                    string("value_base64", "The field as base64, if it is not UTF-8."),
+                    ENCODING));
+    public static final FieldSchema STORED_EVENT = type(
+            "Event",
+            APPENDED_EVENT,
+            ROOM,
+            string("event", "The type of the event.").orNull(),
+            optional(DATA, KEY, HEADERS),
+            integer("timestamp", "The time at which it was appended."),
+            METADATA,
+            optional(array("fields", EVENT_FIELD, "Further fields, such as those of XADD."), DATA_BASE64));
+    private static final FieldSchema FOUND_EVENT = type(
+            "FoundEvent",
+            STORED_EVENT,
+            optional(integer("depth", "For a descendant: 1 if the event has caused it directly, and so on.")));
+    static final Field FOUND_EVENTS = array("data", FOUND_EVENT, "The events.");
+    private static final FieldSchema EVENT_PAGE = type(
+            "EventPage",
+            PAGE_LIMIT,
+            optional(
+                    integer("next_offset", "Where the next page starts; null at the end of a reverse listing.")
+                            .orNull(),
+                    flag("more", "Whether further events follow."),
+                    string("cursor", "The cursor for the next page of a search; null on the last one.")
+                            .orNull()));
+    static final Field EVENT_PAGE_METADATA = field("metadata", EVENT_PAGE, "The position of this page.");
+    static final FieldSchema ROOM_INFO = type(
+            "Room",
+            ROOM,
+            EPOCH,
+            integer("length", "The number of events."),
+            integer("first_offset", "The offset of the oldest event."),
+            NEXT_OFFSET,
+            LAST_STREAM_ID,
+            integer("bytes", "The size of the events."),
+            integer("entries_added", "The number of events that were ever appended."),
+            CREATED_AT,
+            integer("oldest_event_at", "The time of the oldest event.").orNull(),
+            RETENTION,
+            COMPACTION,
+            optional(INTERNAL));
+
     // These routes have handlers of their own.
     public static final Route PUBLISH_ROUTE = post("/api/v1/streams/{room}/events")
             .status(201)
@@ -75,160 +192,142 @@ public final class StreamDescriptors {
 
     public static final Route CONFIGURE_ROUTE = put("/api/v1/streams/{room}").answers(ROOM_INFO);
 
-    public static final List<CommandSpec> ALL = List.of(
-            write("publish", "Appends an event to a room.")
-                    .takes(NEW_EVENT)
-                    .answers(APPENDED_EVENT, ROOM)
-                    .retried(RetrySafety.IN_SESSION)
-                    .redis("XADD", -5, KeySpec.ONE, DENYOOM, FAST)
-                    .at(PUBLISH_ROUTE)
-                    .at(post("/stream/{room}/publish").compatible()),
-            write("mpublish", "Appends several events to a room in one step.")
-                    .takes(EVENTS)
-                    .answers(ROOM, APPENDED_EVENTS)
-                    .flagged(DENYOOM)
-                    .retried(RetrySafety.IN_SESSION),
-            write("xdel", "Removes events.")
-                    .takes(OFFSET)
-                    .answers(SUCCESS)
-                    .redis("XDEL", -3, KeySpec.ONE, FAST)
-                    .countedAs("remove")
-                    .at(delete("/api/v1/streams/{room}/events/{offset}").status(204)),
-            write("xtrim", "Removes the oldest events.")
-                    .takes(optional(
-                            integer("count", "Keep so many events.").atLeast(0),
-                            integer("bytes", "Keep so many bytes.").atLeast(0),
-                            integer("before_offset", "Remove the events before this offset.")
-                                    .atLeast(0),
-                            string("before_stream_id", "Remove the events before this stream id."),
-                            integer("before_ms", "Remove the events before this time."),
-                            APPROXIMATE,
-                            TRIM_LIMIT))
-                    .answers(integer("removed", "The number of removed events."))
-                    .redis("XTRIM", -4, KeySpec.ONE)
-                    .countedAs("trim")
-                    .at(post("/api/v1/streams/{room}/trim")),
-            read("consume", "Returns the events of a room from an offset on, and can wait for them.")
-                    .takes(optional(FROM_OFFSET, LIMIT, WAIT_MS))
-                    .answers(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
-                    .with(CommandTrait.WAITS)
-                    .redis("SREAD", -4, KeySpec.ONE)
-                    .pathVariables(SUBSCRIBER)
-                    .at(get("/stream/{room}/consume/{subscriber}").compatible()),
-            read("read", "Returns a page of a room's events, and can wait for them.")
-                    .takes(optional(FROM, LIMIT, WAIT_MS, REVERSE, CORRELATION_ID, EVENT_CURSOR))
-                    .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
-                    .with(CommandTrait.WAITS)
-                    .countedAs("consume")
-                    .at(get("/api/v1/streams/{room}/events")),
-            read("get", "Returns one event.")
-                    .takes(OFFSET)
-                    .answers(STORED_EVENT)
-                    .countedAs("consume")
-                    .at(get("/api/v1/streams/{room}/events/{offset}")),
-            redis("XLEN", 2, "Returns the number of events in a room.", FAST).countedAs("length"),
-            redis("XRANGE", -4, "Returns the events between two ids.").countedAs("consume"),
-            redis("XREVRANGE", -4, "Returns the events between two ids, newest first.")
-                    .countedAs("consume"),
-            CommandSpec.read(
-                            CommandFamily.STREAM,
-                            "stream.xread",
-                            "Returns the events after an id, and can wait for them.")
-                    .with(CommandTrait.WAITS)
-                    .redis("XREAD", -4, KeySpec.AFTER_STREAMS, BLOCKING)
-                    .unnamed()
-                    .countedAs("consume"),
-            read("subscribe", "Subscribes to the events of a room."),
-            read("unsubscribe", "Ends a subscription to a room.")
-                    .flagged(CommandFlag.LOADING)
-                    .countedAs("subscribe"),
-            CommandSpec.read(
-                            CommandFamily.STREAM,
-                            "stream.correlated",
-                            "Returns the events with a correlation id, from all rooms.")
-                    .takes(CORRELATION_ID, PAGING)
-                    .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
-                    .countedAs("search")
-                    .at(get("/api/v1/events")),
-            CommandSpec.read(CommandFamily.STREAM, "stream.descendants", "Returns the events that an event has caused.")
-                    .takes(ID, PAGING)
-                    .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
-                    .countedAs("search")
-                    .at(get("/api/v1/events/{id}/descendants")),
-            configure("create", "Creates a room.")
-                    .takes(optional(RETENTION, COMPACTION))
-                    .answers(SUCCESS, ROOM, CREATED)
-                    .redis("SCREATE", -2, KeySpec.ONE, DENYOOM)
-                    .at(post("/stream/{room}").compatible()),
-            configure("get_or_create", "Creates a room, or changes its settings.")
-                    .takes(optional(RETENTION, COMPACTION))
-                    .answers(SUCCESS, ROOM, CREATED)
-                    .retried(RetrySafety.FREELY)
-                    .redis("SGETORCREATE", 2, KeySpec.ONE, DENYOOM)
-                    .countedAs("create")
-                    .at(CONFIGURE_ROUTE)
-                    .at(put("/stream/{room}").compatible()),
-            CommandSpec.configure(CommandFamily.STREAM, "stream.xsetid", "Sets the last id of a room.")
-                    .redis("XSETID", -3, KeySpec.ONE, DENYOOM, FAST)
-                    .unnamed(),
-            CommandSpec.read(CommandFamily.STREAM, "stream.list", "Lists the names of all rooms.")
-                    .answers(array("rooms", STRING, "The names of the rooms."), optional(INTERNAL_NAMES), COUNT)
-                    .at(get("/stream/list").compatible()),
-            CommandSpec.read(CommandFamily.STREAM, "stream.rooms", "Lists rooms with their figures.")
-                    .takes(optional(PREFIX), PAGING)
-                    .answers(pageOf(ROOM_INFO, "The rooms."))
-                    .countedAs("list")
-                    .at(get("/api/v1/streams")),
-            read("info", "Returns the settings and the figures of a room.")
-                    .answers(ROOM_INFO)
-                    .countedAs("stats")
-                    .at(get("/api/v1/streams/{room}")),
-            read("stats", "Returns figures about a room.")
-                    .answers(
-                            NAME,
-                            MESSAGE_COUNT,
-                            MIN_OFFSET,
-                            MAX_OFFSET,
-                            integer("subscriber_count", "A figure of the published protocol."),
-                            integer("total_published", "The number of events that were ever appended."),
-                            integer("total_consumed", "A figure of the published protocol."),
-                            integer("dropped", "A figure of the published protocol."),
-                            CREATED_AT,
-                            GENERATION)
-                    .at(get("/stream/{room}/stats").compatible()),
-            CommandSpec.other(
-                            CommandFamily.STREAM,
-                            Permission.READ,
-                            "stream.xinfo",
-                            "Describes rooms, groups and consumers.")
-                    .redis("XINFO", -2, KeySpec.AFTER_SUBCOMMAND)
-                    .unnamed()
-                    .countedAs("stats"),
-            configure("delete", "Removes a room with its events.")
-                    .takes(optional(FORCE))
-                    .answers(SUCCESS, DELETED)
-                    .at(delete("/api/v1/streams/{room}").status(204))
-                    .at(delete("/stream/{room}").compatible()));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
+    private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, ROOM);
+
+    public static final CommandSpec PUBLISH = ON_ROOM.write("stream.publish", "Appends an event to a room.")
+            .takes(NEW_EVENT)
+            .answers(APPENDED_EVENT, ROOM)
+            .retried(RetrySafety.IN_SESSION)
+            .redis("XADD", -5, KeySpec.ONE, DENYOOM, FAST)
+            .at(PUBLISH_ROUTE)
+            .at(post("/stream/{room}/publish").compatible());
+    public static final CommandSpec MPUBLISH = ON_ROOM.write(
+                    "stream.mpublish", "Appends several events to a room in one step.")
+            .takes(EVENTS)
+            .answers(ROOM, APPENDED_EVENTS)
+            .flagged(DENYOOM)
+            .retried(RetrySafety.IN_SESSION);
+    public static final CommandSpec XDEL = ON_ROOM.write("stream.xdel", "Removes events.")
+            .takes(OFFSET)
+            .answers(SUCCESS)
+            .redis("XDEL", -3, KeySpec.ONE, FAST)
+            .countedAs("remove")
+            .at(delete("/api/v1/streams/{room}/events/{offset}").status(204));
+    public static final CommandSpec XTRIM = ON_ROOM.write("stream.xtrim", "Removes the oldest events.")
+            .takes(optional(
+                    integer("count", "Keep so many events.").atLeast(0),
+                    integer("bytes", "Keep so many bytes.").atLeast(0),
+                    integer("before_offset", "Remove the events before this offset.")
+                            .atLeast(0),
+                    string("before_stream_id", "Remove the events before this stream id."),
+                    integer("before_ms", "Remove the events before this time."),
+                    APPROXIMATE,
+                    TRIM_LIMIT))
+            .answers(integer("removed", "The number of removed events."))
+            .redis("XTRIM", -4, KeySpec.ONE)
+            .countedAs("trim")
+            .at(post("/api/v1/streams/{room}/trim"));
+    public static final CommandSpec CONSUME = ON_ROOM.read(
+                    "stream.consume", "Returns the events of a room from an offset on, and can wait for them.")
+            .takes(optional(FROM_OFFSET, LIMIT, WAIT_MS))
+            .answers(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
+            .redis("SREAD", -4, KeySpec.ONE)
+            .pathVariables(SUBSCRIBER)
+            .with(CommandTrait.WAITS)
+            .at(get("/stream/{room}/consume/{subscriber}").compatible());
+    public static final CommandSpec READ = ON_ROOM.read(
+                    "stream.read", "Returns a page of a room's events, and can wait for them.")
+            .takes(optional(FROM, LIMIT, WAIT_MS, REVERSE, CORRELATION_ID, EVENT_CURSOR))
+            .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
+            .countedAs("consume")
+            .with(CommandTrait.WAITS)
+            .at(get("/api/v1/streams/{room}/events"));
+    public static final CommandSpec GET = ON_ROOM.read("stream.get", "Returns one event.")
+            .takes(OFFSET)
+            .answers(STORED_EVENT)
+            .countedAs("consume")
+            .at(get("/api/v1/streams/{room}/events/{offset}"));
+    public static final CommandSpec XLEN = ON_ROOM.read("stream.xlen", "Returns the number of events in a room.")
+            .redisOnly("XLEN", 2, KeySpec.ONE, FAST)
+            .countedAs("length");
+    public static final CommandSpec XRANGE = ON_ROOM.read("stream.xrange", "Returns the events between two ids.")
+            .redisOnly("XRANGE", -4, KeySpec.ONE)
+            .countedAs("consume");
+    public static final CommandSpec XREVRANGE = ON_ROOM.read(
+                    "stream.xrevrange", "Returns the events between two ids, newest first.")
+            .redisOnly("XREVRANGE", -4, KeySpec.ONE)
+            .countedAs("consume");
+    public static final CommandSpec XREAD = ALL.read(
+                    "stream.xread", "Returns the events after an id, and can wait for them.")
+            .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, BLOCKING)
+            .countedAs("consume")
+            .with(CommandTrait.WAITS);
+    public static final CommandSpec SUBSCRIBE = ON_ROOM.read("stream.subscribe", "Subscribes to the events of a room.");
+    public static final CommandSpec UNSUBSCRIBE = ON_ROOM.read("stream.unsubscribe", "Ends a subscription to a room.")
+            .flagged(CommandFlag.LOADING)
+            .countedAs("subscribe");
+    public static final CommandSpec CORRELATED = ALL.read(
+                    "stream.correlated", "Returns the events with a correlation id, from all rooms.")
+            .takes(CORRELATION_ID, PAGING)
+            .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
+            .countedAs("search")
+            .at(get("/api/v1/events"));
+    public static final CommandSpec DESCENDANTS = ALL.read(
+                    "stream.descendants", "Returns the events that an event has caused.")
+            .takes(ID, PAGING)
+            .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
+            .countedAs("search")
+            .at(get("/api/v1/events/{id}/descendants"));
+    public static final CommandSpec CREATE_COMMAND = ON_ROOM.configure("stream.create", "Creates a room.")
+            .takes(optional(RETENTION, COMPACTION))
+            .answers(SUCCESS, ROOM, CREATED)
+            .redis("SCREATE", -2, KeySpec.ONE, DENYOOM)
+            .at(post("/stream/{room}").compatible());
+    public static final CommandSpec GET_OR_CREATE = ON_ROOM.configure(
+                    "stream.get_or_create", "Creates a room, or changes its settings.")
+            .variantOf(CREATE_COMMAND)
+            .retried(RetrySafety.FREELY)
+            .redis("SGETORCREATE", 2, KeySpec.ONE, DENYOOM)
+            .at(CONFIGURE_ROUTE)
+            .at(put("/stream/{room}").compatible());
+    public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")
+            .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, FAST);
+    public static final CommandSpec LIST = ALL.read("stream.list", "Lists the names of all rooms.")
+            .answers(array("rooms", STRING, "The names of the rooms."), optional(INTERNAL_NAMES), COUNT)
+            .at(get("/stream/list").compatible());
+    public static final CommandSpec ROOMS = ALL.read("stream.rooms", "Lists rooms with their figures.")
+            .takes(optional(PREFIX), PAGING)
+            .answers(pageOf(ROOM_INFO, "The rooms."))
+            .countedAs("list")
+            .at(get("/api/v1/streams"));
+    public static final CommandSpec INFO = ON_ROOM.read(
+                    "stream.info", "Returns the settings and the figures of a room.")
+            .answers(ROOM_INFO)
+            .countedAs("stats")
+            .at(get("/api/v1/streams/{room}"));
+    public static final CommandSpec STATS = ON_ROOM.read("stream.stats", "Returns figures about a room.")
+            .answers(
+                    NAME,
+                    MESSAGE_COUNT,
+                    MIN_OFFSET,
+                    MAX_OFFSET,
+                    integer("subscriber_count", "A figure of the published protocol."),
+                    integer("total_published", "The number of events that were ever appended."),
+                    integer("total_consumed", "A figure of the published protocol."),
+                    integer("dropped", "A figure of the published protocol."),
+                    CREATED_AT,
+                    GENERATION)
+            .at(get("/stream/{room}/stats").compatible());
+    public static final CommandSpec XINFO = ALL.other(
+                    Permission.READ, "stream.xinfo", "Describes rooms, groups and consumers.")
+            .redisOnly("XINFO", -2, KeySpec.AFTER_SUBCOMMAND)
+            .countedAs("stats");
+    public static final CommandSpec DELETE = ON_ROOM.configure("stream.delete", "Removes a room with its events.")
+            .takes(optional(FORCE))
+            .answers(SUCCESS, DELETED)
+            .at(delete("/api/v1/streams/{room}").status(204))
+            .at(delete("/stream/{room}").compatible());
 
     private StreamDescriptors() {}
-
-    private static CommandSpec write(String verb, String summary) {
-        return CommandSpec.write(CommandFamily.STREAM, "stream." + verb, summary)
-                .of(ResourceKind.ROOM, ROOM);
-    }
-
-    private static CommandSpec read(String verb, String summary) {
-        return CommandSpec.read(CommandFamily.STREAM, "stream." + verb, summary).of(ResourceKind.ROOM, ROOM);
-    }
-
-    private static CommandSpec redis(String name, int arity, String summary, CommandFlag... flags) {
-        return read(name.toLowerCase(Locale.ROOT), summary)
-                .redis(name, arity, KeySpec.ONE, flags)
-                .unnamed();
-    }
-
-    private static CommandSpec configure(String verb, String summary) {
-        return CommandSpec.configure(CommandFamily.STREAM, "stream." + verb, summary)
-                .of(ResourceKind.ROOM, ROOM);
-    }
 }

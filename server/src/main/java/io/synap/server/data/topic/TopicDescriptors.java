@@ -12,66 +12,114 @@ import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
-import static io.synap.server.data.stream.ConsumerGroupFields.COMMITTED_OFFSET;
-import static io.synap.server.data.stream.ConsumerGroupFields.COMMITTED_PARTITIONS;
-import static io.synap.server.data.stream.ConsumerGroupFields.END_OFFSET;
-import static io.synap.server.data.stream.ConsumerGroupFields.FIRST_OFFSET;
-import static io.synap.server.data.stream.ConsumerGroupFields.LAG;
-import static io.synap.server.data.stream.ConsumerGroupFields.LAST_REBALANCE_SECS;
-import static io.synap.server.data.stream.ConsumerGroupFields.MEMBERS;
-import static io.synap.server.data.stream.ConsumerGroupFields.MEMBER_COUNT;
-import static io.synap.server.data.stream.ConsumerGroupFields.MEMBER_ID;
-import static io.synap.server.data.stream.ConsumerGroupFields.PARTITION_COUNT;
-import static io.synap.server.data.stream.ConsumerGroupFields.PARTITION_LAG;
-import static io.synap.server.data.stream.ConsumerGroupFields.SESSION_TIMEOUT_MS;
-import static io.synap.server.data.stream.ConsumerGroupFields.STATS_PARTITIONS;
-import static io.synap.server.data.stream.ConsumerGroupFields.STRATEGY;
-import static io.synap.server.data.stream.StreamFields.COMPACTION;
-import static io.synap.server.data.stream.StreamFields.DELETED;
-import static io.synap.server.data.stream.StreamFields.EVENT_TYPE;
-import static io.synap.server.data.stream.StreamFields.FROM_OFFSET;
-import static io.synap.server.data.stream.StreamFields.GENERATION;
-import static io.synap.server.data.stream.StreamFields.NEW_EVENT;
-import static io.synap.server.data.stream.StreamFields.NEW_TOPIC_EVENT;
-import static io.synap.server.data.stream.StreamFields.NEXT_OFFSET;
-import static io.synap.server.data.stream.StreamFields.PARTITION_ID;
-import static io.synap.server.data.stream.StreamFields.RETENTION;
-import static io.synap.server.data.stream.StreamFields.ROOM;
-import static io.synap.server.data.topic.TopicFields.ASSIGNMENT;
-import static io.synap.server.data.topic.TopicFields.COMMITTED_OFFSETS;
-import static io.synap.server.data.topic.TopicFields.COMMIT_OFFSET;
-import static io.synap.server.data.topic.TopicFields.COMMIT_OFFSETS;
-import static io.synap.server.data.topic.TopicFields.GROUP_ID;
-import static io.synap.server.data.topic.TopicFields.GROUP_SUMMARY;
-import static io.synap.server.data.topic.TopicFields.NUM_PARTITIONS;
-import static io.synap.server.data.topic.TopicFields.PARTITION;
-import static io.synap.server.data.topic.TopicFields.PARTITION_OFFSET;
-import static io.synap.server.data.topic.TopicFields.REPLICATION_FACTOR;
-import static io.synap.server.data.topic.TopicFields.RETENTION_POLICY;
-import static io.synap.server.data.topic.TopicFields.SESSION_TIMEOUT;
-import static io.synap.server.data.topic.TopicFields.TO;
-import static io.synap.server.data.topic.TopicFields.TOPIC;
-import static io.synap.server.data.topic.TopicFields.TOPIC_EVENT;
-import static io.synap.server.data.topic.TopicFields.TOPIC_SUMMARY;
+import static io.synap.server.data.stream.SharedGroupDescriptors.COMMITTED_OFFSET;
+import static io.synap.server.data.stream.SharedGroupDescriptors.COMMITTED_PARTITIONS;
+import static io.synap.server.data.stream.SharedGroupDescriptors.END_OFFSET;
+import static io.synap.server.data.stream.SharedGroupDescriptors.FIRST_OFFSET;
+import static io.synap.server.data.stream.SharedGroupDescriptors.LAG;
+import static io.synap.server.data.stream.SharedGroupDescriptors.LAST_REBALANCE_SECS;
+import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBERS;
+import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_COUNT;
+import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_EPOCH;
+import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_ID;
+import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITIONS;
+import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITION_COUNT;
+import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITION_LAG;
+import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITION_PROGRESS;
+import static io.synap.server.data.stream.SharedGroupDescriptors.REVOKED;
+import static io.synap.server.data.stream.SharedGroupDescriptors.SESSION_TIMEOUT_MS;
+import static io.synap.server.data.stream.SharedGroupDescriptors.SESSION_TIMEOUT_SECS;
+import static io.synap.server.data.stream.SharedGroupDescriptors.STATS_PARTITIONS;
+import static io.synap.server.data.stream.SharedGroupDescriptors.STRATEGY;
+import static io.synap.server.data.stream.StreamDescriptors.COMPACTION;
+import static io.synap.server.data.stream.StreamDescriptors.DELETED;
+import static io.synap.server.data.stream.StreamDescriptors.EVENT_TYPE;
+import static io.synap.server.data.stream.StreamDescriptors.FROM_OFFSET;
+import static io.synap.server.data.stream.StreamDescriptors.GENERATION;
+import static io.synap.server.data.stream.StreamDescriptors.MAX_OFFSET;
+import static io.synap.server.data.stream.StreamDescriptors.MESSAGE_COUNT;
+import static io.synap.server.data.stream.StreamDescriptors.MIN_OFFSET;
+import static io.synap.server.data.stream.StreamDescriptors.NEW_EVENT;
+import static io.synap.server.data.stream.StreamDescriptors.NEW_TOPIC_EVENT;
+import static io.synap.server.data.stream.StreamDescriptors.NEXT_OFFSET;
+import static io.synap.server.data.stream.StreamDescriptors.OFFSET;
+import static io.synap.server.data.stream.StreamDescriptors.PARTITION_ID;
+import static io.synap.server.data.stream.StreamDescriptors.RETENTION;
+import static io.synap.server.data.stream.StreamDescriptors.ROOM;
+import static io.synap.server.data.stream.StreamDescriptors.STORED_EVENT;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
-import java.util.List;
 
-/** The commands on topics and exclusive consumer groups. Immutable. */
+/** The commands and fields of topics and exclusive consumer groups. Immutable. */
 public final class TopicDescriptors {
+    // Arguments.
+    public static final Field TOPIC = string("topic", "The name of the topic.");
+    public static final Field NUM_PARTITIONS = integer(
+                    "num_partitions", "The number of partitions; at most limits.partitions_max. It cannot be changed.")
+            .atLeast(1);
+    static final Field REPLICATION_FACTOR =
+            integer("replication_factor", "Accepted for the published protocol; it has no effect.");
+    public static final Field RETENTION_POLICY =
+            map("retention_policy", ANY, "The retention in the form of the published protocol.");
+    static final Field GROUP_ID = string("group_id", "The name of the group.");
+    static final Field COMMIT_OFFSET = OFFSET.about("The offset of the next event to read.");
+    public static final Field TO =
+            string("to", "Set all offsets to the start or to the end.").oneOf("earliest", "latest");
+
+    // Objects, and groups of fields.
+    static final FieldSchema PARTITION_OFFSET = type("PartitionOffset", PARTITION_ID, OFFSET);
+    static final FieldSchema SESSION_TIMEOUT = optional(SESSION_TIMEOUT_MS, SESSION_TIMEOUT_SECS);
+    public static final Field COMMIT_OFFSETS =
+            array("offsets", PARTITION_OFFSET, "Several offsets, in place of partition_id and offset.");
+    static final FieldSchema TOPIC_EVENT = type(
+            "TopicEvent",
+            STORED_EVENT,
+            string("event_type", "The type of the event.").orNull(),
+            TOPIC,
+            PARTITION_ID);
+    static final FieldSchema TOPIC_SUMMARY = type("TopicSummary", TOPIC, NUM_PARTITIONS, CREATED_AT);
+    static final FieldSchema PARTITION = type(
+            "Partition",
+            PARTITION_ID,
+            TOPIC,
+            ROOM,
+            MESSAGE_COUNT,
+            integer("total_bytes", "The size of the events."),
+            MIN_OFFSET,
+            MAX_OFFSET,
+            NEXT_OFFSET);
+    static final FieldSchema ASSIGNMENT = type(
+            "Assignment",
+            MEMBER_ID,
+            GROUP_ID,
+            optional(TOPIC, ROOM),
+            GENERATION,
+            SESSION_TIMEOUT_MS,
+            PARTITIONS,
+            optional(MEMBER_EPOCH, REVOKED));
+    static final Field COMMITTED_OFFSETS = array("offsets", PARTITION_PROGRESS, "The offsets.");
+    static final FieldSchema GROUP_SUMMARY =
+            type("GroupSummary", GROUP_ID, optional(TOPIC, ROOM), STRATEGY, GENERATION, MEMBER_COUNT, PARTITION_COUNT);
+
     // These routes have handlers of their own.
     public static final Route PUBLISH_ROUTE =
             post("/api/v1/topics/{topic}/events").status(201);
@@ -88,169 +136,157 @@ public final class TopicDescriptors {
             .query(PAGING)
             .answers(pageOf(GROUP_SUMMARY, "The groups."));
 
-    public static final List<CommandSpec> ALL = List.of(
-            topic(CommandSpec::configure, "create", "Creates a topic with its partitions.")
-                    .takes(optional(
-                            NUM_PARTITIONS,
-                            REPLICATION_FACTOR,
-                            RETENTION,
-                            COMPACTION,
-                            RETENTION_POLICY,
-                            integer("segment_bytes", "Accepted for the published protocol; it has no effect.")))
-                    .answers(SUCCESS, TOPIC, NUM_PARTITIONS, REPLICATION_FACTOR)
-                    .at(post("/api/v1/topics/{topic}").status(201))
-                    .at(post("/topics/{topic}").compatible()),
-            topic(CommandSpec::write, "publish", "Appends an event, or several in one step, to a topic.")
-                    .takes(
-                            optional(EVENT_TYPE),
-                            NEW_EVENT,
-                            optional(
-                                    PARTITION_ID,
-                                    array("events", NEW_TOPIC_EVENT, "Several events, in place of the other fields.")))
-                    .answers(
-                            TOPIC,
-                            optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
-                    .at(PUBLISH_ROUTE)
-                    .at(post("/topics/{topic}/publish").compatible()),
-            topic(CommandSpec::read, "consume", "Returns the events of a partition, and can wait for them.")
-                    .takes(PARTITION_ID, optional(FROM_OFFSET, LIMIT, WAIT_MS))
-                    .answers(TOPIC, PARTITION_ID, array("events", TOPIC_EVENT, "The events."), NEXT_OFFSET, COUNT)
-                    .with(CommandTrait.WAITS)
-                    .at(CONSUME_ROUTE)
-                    .at(post("/topics/{topic}/partitions/{partition}/consume").compatible()),
-            topic(CommandSpec::read, "subscribe", "Subscribes to the events of a partition."),
-            topic(CommandSpec::read, "unsubscribe", "Ends a subscription to a partition.")
-                    .flagged(CommandFlag.LOADING),
-            topic(CommandSpec::read, "stats", "Returns the settings and the figures of a topic.")
-                    .answers(
-                            TOPIC_SUMMARY,
-                            array("partitions", PARTITION, "The partitions."),
-                            optional(RETENTION, COMPACTION))
-                    .at(get("/api/v1/topics/{topic}"))
-                    .at(get("/topics/{topic}/stats").compatible()),
-            CommandSpec.read(CommandFamily.TOPIC, "topic.list", "Lists topics.")
-                    .takes(optional(CURSOR))
-                    .answers(array("topics", STRING, "The names of the topics."), COUNT, NEXT_CURSOR)
-                    .at(TOPICS_ROUTE)
-                    .at(get("/topics").compatible()),
-            topic(CommandSpec::configure, "delete", "Removes a topic with its events and its groups.")
-                    .answers(SUCCESS, DELETED)
-                    .at(delete("/api/v1/topics/{topic}").status(204))
-                    .at(delete("/topics/{topic}").compatible()),
-            group(CommandSpec::configure, "create", "Creates a group that reads a topic or a room.")
-                    .takes(optional(TOPIC, ROOM, PARTITION_COUNT, STRATEGY), SESSION_TIMEOUT)
-                    .answers(SUCCESS, GROUP_ID, optional(TOPIC, ROOM), PARTITION_COUNT, STRATEGY, SESSION_TIMEOUT_MS)
-                    .at(post("/api/v1/consumer-groups/{group}").status(201))
-                    .at(post("/consumer-groups/{group}").compatible()),
-            group(CommandSpec::write, "join", "Joins a group as a member.")
-                    .needs(Permission.READ)
-                    .takes(optional(MEMBER_ID, GENERATION), SESSION_TIMEOUT)
-                    .answers(ASSIGNMENT)
-                    .retried(RetrySafety.FREELY)
-                    .pathVariables(ROOM)
-                    .at(post("/api/v1/consumer-groups/{group}/members").status(201))
-                    .at(post("/api/v1/streams/{room}/groups/{group}/members").status(201))
-                    .at(post("/consumer-groups/{group}/join").compatible()),
-            group(CommandSpec::write, "leave", "Leaves a group.")
-                    .needs(Permission.READ)
-                    .takes(MEMBER_ID)
-                    .answers(SUCCESS, MEMBER_ID)
-                    .pathVariables(ROOM)
-                    .at(delete("/api/v1/consumer-groups/{group}/members/{member}")
-                            .status(204))
-                    .at(delete("/api/v1/streams/{room}/groups/{group}/members/{member}")
-                            .status(204))
-                    .at(delete("/consumer-groups/{group}/members/{member}/leave")
-                            .compatible()),
-            group(CommandSpec::write, "heartbeat", "Keeps a member's session alive.")
-                    .needs(Permission.READ)
-                    .takes(MEMBER_ID, optional(GENERATION))
-                    .answers(
-                            SUCCESS,
-                            GENERATION,
-                            optional(flag(
-                                    "rebalanced",
-                                    "Whether the member's generation has passed. Then it must get its"
-                                            + " assignment again.")))
-                    .retried(RetrySafety.FREELY)
-                    .pathVariables(ROOM)
-                    .at(post("/api/v1/consumer-groups/{group}/members/{member}/heartbeat"))
-                    .at(post("/api/v1/streams/{room}/groups/{group}/members/{member}/heartbeat"))
-                    .at(post("/consumer-groups/{group}/members/{member}/heartbeat")
-                            .compatible()),
-            group(CommandSpec::read, "assignment", "Returns the partitions of a member.")
-                    .takes(MEMBER_ID)
-                    .answers(ASSIGNMENT)
-                    .pathVariables(ROOM)
-                    .at(get("/api/v1/consumer-groups/{group}/members/{member}"))
-                    .at(get("/api/v1/streams/{room}/groups/{group}/members/{member}"))
-                    .at(get("/consumer-groups/{group}/members/{member}/assignment")
-                            .compatible()),
-            group(CommandSpec::write, "commit", "Commits offsets.")
-                    .needs(Permission.READ)
-                    .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, MEMBER_ID, GENERATION))
-                    .answers(SUCCESS, optional(PARTITION_OFFSET, COMMITTED_OFFSETS), GENERATION)
-                    .retried(RetrySafety.IN_SESSION)
-                    .pathVariables(ROOM)
-                    .at(post("/api/v1/consumer-groups/{group}/offsets/commit"))
-                    .at(post("/api/v1/streams/{room}/groups/{group}/offsets/commit"))
-                    .at(post("/consumer-groups/{group}/offsets/commit").compatible()),
-            group(CommandSpec::read, "offset", "Returns the committed offset of a partition.")
-                    .takes(PARTITION_ID)
-                    .answers(GROUP_ID, PARTITION_ID, COMMITTED_OFFSET, FIRST_OFFSET, END_OFFSET, PARTITION_LAG)
-                    .at(get("/api/v1/consumer-groups/{group}/offsets/{partition}"))
-                    .at(get("/consumer-groups/{group}/offsets/{partition}").compatible()),
-            group(CommandSpec::read, "offsets", "Returns the committed offsets of all partitions.")
-                    .answers(GROUP_ID, GENERATION, COMMITTED_OFFSETS)
-                    .countedAs("offset")
-                    .pathVariables(ROOM)
-                    .at(get("/api/v1/consumer-groups/{group}/offsets"))
-                    .at(get("/api/v1/streams/{room}/groups/{group}/offsets")),
-            group(CommandSpec::configure, "reset", "Sets the offsets of a group.")
-                    .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, TO))
-                    .answers(SUCCESS, GROUP_ID, GENERATION, COMMITTED_OFFSETS)
-                    .pathVariables(ROOM)
-                    .at(post("/api/v1/consumer-groups/{group}/offsets/reset"))
-                    .at(post("/api/v1/streams/{room}/groups/{group}/offsets/reset")),
-            group(CommandSpec::read, "stats", "Returns the members, the offsets and the lag of a group.")
-                    .answers(
-                            GROUP_ID,
-                            optional(TOPIC, ROOM),
-                            string("state", "Empty without members, else Stable."),
-                            STRATEGY,
-                            SESSION_TIMEOUT_MS,
-                            GENERATION,
-                            MEMBER_COUNT,
-                            PARTITION_COUNT,
-                            COMMITTED_PARTITIONS,
-                            LAST_REBALANCE_SECS,
-                            CREATED_AT,
-                            MEMBERS,
-                            STATS_PARTITIONS,
-                            LAG)
-                    .at(get("/api/v1/consumer-groups/{group}"))
-                    .at(get("/consumer-groups/{group}/stats").compatible()),
-            CommandSpec.read(CommandFamily.GROUP, "group.list", "Lists groups.")
-                    .takes(optional(CURSOR))
-                    .answers(array("groups", STRING, "The names of the groups."), COUNT, NEXT_CURSOR)
-                    .at(GROUPS_ROUTE)
-                    .at(get("/consumer-groups").compatible()),
-            group(CommandSpec::configure, "delete", "Removes a group with its offsets.")
-                    .answers(SUCCESS, DELETED)
-                    .at(delete("/api/v1/consumer-groups/{group}").status(204)));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.TOPIC);
+    private static final CommandGroup ON_TOPIC = ALL.of(ResourceKind.TOPIC, TOPIC);
+    private static final CommandGroup GROUPS = ALL.in(CommandFamily.GROUP);
+    private static final CommandGroup ON_GROUP =
+            GROUPS.of(ResourceKind.GROUP, GROUP_ID).each(command -> command.pathVariables(ROOM));
+
+    public static final CommandSpec TOPIC_CREATE = ON_TOPIC.configure(
+                    "topic.create", "Creates a topic with its partitions.")
+            .takes(optional(
+                    NUM_PARTITIONS,
+                    REPLICATION_FACTOR,
+                    RETENTION,
+                    COMPACTION,
+                    RETENTION_POLICY,
+                    integer("segment_bytes", "Accepted for the published protocol; it has no effect.")))
+            .answers(SUCCESS, TOPIC, NUM_PARTITIONS, REPLICATION_FACTOR)
+            .at(post("/api/v1/topics/{topic}").status(201))
+            .at(post("/topics/{topic}").compatible());
+    public static final CommandSpec TOPIC_PUBLISH = ON_TOPIC.write(
+                    "topic.publish", "Appends an event, or several in one step, to a topic.")
+            .takes(
+                    optional(EVENT_TYPE),
+                    NEW_EVENT,
+                    optional(
+                            PARTITION_ID,
+                            array("events", NEW_TOPIC_EVENT, "Several events, in place of the other fields.")))
+            .answers(TOPIC, optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
+            .at(PUBLISH_ROUTE)
+            .at(post("/topics/{topic}/publish").compatible());
+    public static final CommandSpec TOPIC_CONSUME = ON_TOPIC.read(
+                    "topic.consume", "Returns the events of a partition, and can wait for them.")
+            .takes(PARTITION_ID, optional(FROM_OFFSET, LIMIT, WAIT_MS))
+            .answers(TOPIC, PARTITION_ID, array("events", TOPIC_EVENT, "The events."), NEXT_OFFSET, COUNT)
+            .with(CommandTrait.WAITS)
+            .at(CONSUME_ROUTE)
+            .at(post("/topics/{topic}/partitions/{partition}/consume").compatible());
+    public static final CommandSpec TOPIC_SUBSCRIBE =
+            ON_TOPIC.read("topic.subscribe", "Subscribes to the events of a partition.");
+    public static final CommandSpec TOPIC_UNSUBSCRIBE = ON_TOPIC.read(
+                    "topic.unsubscribe", "Ends a subscription to a partition.")
+            .flagged(CommandFlag.LOADING);
+    public static final CommandSpec TOPIC_STATS = ON_TOPIC.read(
+                    "topic.stats", "Returns the settings and the figures of a topic.")
+            .answers(TOPIC_SUMMARY, array("partitions", PARTITION, "The partitions."), optional(RETENTION, COMPACTION))
+            .at(get("/api/v1/topics/{topic}"))
+            .at(get("/topics/{topic}/stats").compatible());
+    public static final CommandSpec TOPIC_LIST = ALL.read("topic.list", "Lists topics.")
+            .takes(optional(CURSOR))
+            .answers(array("topics", STRING, "The names of the topics."), COUNT, NEXT_CURSOR)
+            .at(TOPICS_ROUTE)
+            .at(get("/topics").compatible());
+    public static final CommandSpec TOPIC_DELETE = ON_TOPIC.configure(
+                    "topic.delete", "Removes a topic with its events and its groups.")
+            .answers(SUCCESS, DELETED)
+            .at(delete("/api/v1/topics/{topic}").status(204))
+            .at(delete("/topics/{topic}").compatible());
+    public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
+                    "group.create", "Creates a group that reads a topic or a room.")
+            .takes(optional(TOPIC, ROOM, PARTITION_COUNT, STRATEGY), SESSION_TIMEOUT)
+            .answers(SUCCESS, GROUP_ID, optional(TOPIC, ROOM), PARTITION_COUNT, STRATEGY, SESSION_TIMEOUT_MS)
+            .at(post("/api/v1/consumer-groups/{group}").status(201))
+            .at(post("/consumer-groups/{group}").compatible());
+    public static final CommandSpec GROUP_JOIN = ON_GROUP.write("group.join", "Joins a group as a member.")
+            .needs(Permission.READ)
+            .takes(optional(MEMBER_ID, GENERATION), SESSION_TIMEOUT)
+            .answers(ASSIGNMENT)
+            .retried(RetrySafety.FREELY)
+            .at(post("/api/v1/consumer-groups/{group}/members").status(201))
+            .at(post("/api/v1/streams/{room}/groups/{group}/members").status(201))
+            .at(post("/consumer-groups/{group}/join").compatible());
+    public static final CommandSpec GROUP_LEAVE = ON_GROUP.write("group.leave", "Leaves a group.")
+            .needs(Permission.READ)
+            .takes(MEMBER_ID)
+            .answers(SUCCESS, MEMBER_ID)
+            .at(delete("/api/v1/consumer-groups/{group}/members/{member}").status(204))
+            .at(delete("/api/v1/streams/{room}/groups/{group}/members/{member}").status(204))
+            .at(delete("/consumer-groups/{group}/members/{member}/leave").compatible());
+    public static final CommandSpec GROUP_HEARTBEAT = ON_GROUP.write(
+                    "group.heartbeat", "Keeps a member's session alive.")
+            .needs(Permission.READ)
+            .takes(MEMBER_ID, optional(GENERATION))
+            .answers(
+                    SUCCESS,
+                    GENERATION,
+                    optional(flag(
+                            "rebalanced",
+                            "Whether the member's generation has passed. Then it must get its" + " assignment again.")))
+            .retried(RetrySafety.FREELY)
+            .at(post("/api/v1/consumer-groups/{group}/members/{member}/heartbeat"))
+            .at(post("/api/v1/streams/{room}/groups/{group}/members/{member}/heartbeat"))
+            .at(post("/consumer-groups/{group}/members/{member}/heartbeat").compatible());
+    public static final CommandSpec GROUP_ASSIGNMENT = ON_GROUP.read(
+                    "group.assignment", "Returns the partitions of a member.")
+            .takes(MEMBER_ID)
+            .answers(ASSIGNMENT)
+            .at(get("/api/v1/consumer-groups/{group}/members/{member}"))
+            .at(get("/api/v1/streams/{room}/groups/{group}/members/{member}"))
+            .at(get("/consumer-groups/{group}/members/{member}/assignment").compatible());
+    public static final CommandSpec GROUP_COMMIT = ON_GROUP.write("group.commit", "Commits offsets.")
+            .needs(Permission.READ)
+            .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, MEMBER_ID, GENERATION))
+            .answers(SUCCESS, optional(PARTITION_OFFSET, COMMITTED_OFFSETS), GENERATION)
+            .retried(RetrySafety.IN_SESSION)
+            .at(post("/api/v1/consumer-groups/{group}/offsets/commit"))
+            .at(post("/api/v1/streams/{room}/groups/{group}/offsets/commit"))
+            .at(post("/consumer-groups/{group}/offsets/commit").compatible());
+    public static final CommandSpec GROUP_OFFSET = ON_GROUP.read(
+                    "group.offset", "Returns the committed offset of a partition.")
+            .takes(PARTITION_ID)
+            .answers(GROUP_ID, PARTITION_ID, COMMITTED_OFFSET, FIRST_OFFSET, END_OFFSET, PARTITION_LAG)
+            .at(get("/api/v1/consumer-groups/{group}/offsets/{partition}"))
+            .at(get("/consumer-groups/{group}/offsets/{partition}").compatible());
+    public static final CommandSpec GROUP_OFFSETS = ON_GROUP.read(
+                    "group.offsets", "Returns the committed offsets of all partitions.")
+            .answers(GROUP_ID, GENERATION, COMMITTED_OFFSETS)
+            .countedAs("offset")
+            .at(get("/api/v1/consumer-groups/{group}/offsets"))
+            .at(get("/api/v1/streams/{room}/groups/{group}/offsets"));
+    public static final CommandSpec GROUP_RESET = ON_GROUP.configure("group.reset", "Sets the offsets of a group.")
+            .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, TO))
+            .answers(SUCCESS, GROUP_ID, GENERATION, COMMITTED_OFFSETS)
+            .at(post("/api/v1/consumer-groups/{group}/offsets/reset"))
+            .at(post("/api/v1/streams/{room}/groups/{group}/offsets/reset"));
+    public static final CommandSpec GROUP_STATS = ON_GROUP.read(
+                    "group.stats", "Returns the members, the offsets and the lag of a group.")
+            .answers(
+                    GROUP_ID,
+                    optional(TOPIC, ROOM),
+                    string("state", "Empty without members, else Stable."),
+                    STRATEGY,
+                    SESSION_TIMEOUT_MS,
+                    GENERATION,
+                    MEMBER_COUNT,
+                    PARTITION_COUNT,
+                    COMMITTED_PARTITIONS,
+                    LAST_REBALANCE_SECS,
+                    CREATED_AT,
+                    MEMBERS,
+                    STATS_PARTITIONS,
+                    LAG)
+            .at(get("/api/v1/consumer-groups/{group}"))
+            .at(get("/consumer-groups/{group}/stats").compatible());
+    public static final CommandSpec GROUP_LIST = GROUPS.read("group.list", "Lists groups.")
+            .takes(optional(CURSOR))
+            .answers(array("groups", STRING, "The names of the groups."), COUNT, NEXT_CURSOR)
+            .at(GROUPS_ROUTE)
+            .at(get("/consumer-groups").compatible());
+    public static final CommandSpec GROUP_DELETE = ON_GROUP.configure(
+                    "group.delete", "Removes a group with its offsets.")
+            .answers(SUCCESS, DELETED)
+            .at(delete("/api/v1/consumer-groups/{group}").status(204));
 
     private TopicDescriptors() {}
-
-    private static CommandSpec topic(Kind kind, String verb, String summary) {
-        return kind.make(CommandFamily.TOPIC, "topic." + verb, summary).of(ResourceKind.TOPIC, TOPIC);
-    }
-
-    /** Makes a command by what it does. */
-    private interface Kind {
-        CommandSpec make(CommandFamily family, String name, String summary);
-    }
-
-    private static CommandSpec group(Kind kind, String verb, String summary) {
-        return kind.make(CommandFamily.GROUP, "group." + verb, summary).of(ResourceKind.GROUP, GROUP_ID);
-    }
 }

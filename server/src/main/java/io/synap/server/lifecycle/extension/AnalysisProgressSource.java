@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.server.core.dispatch.CommandCall;
@@ -20,7 +21,7 @@ import java.util.List;
 
 /** Opens subscriptions to the progress of analyses. Confined to one event loop. */
 public final class AnalysisProgressSource implements SubscriptionSource {
-    private static final String COMMAND = "logs.subscribe_analyses";
+    private static final CommandSpec COMMAND = AnalysisDescriptors.SUBSCRIBE_ANALYSES;
     private static final FieldSchema ARGUMENTS = AnalysisDescriptors.PROGRESS_QUERY;
 
     private final ExtensionHost service;

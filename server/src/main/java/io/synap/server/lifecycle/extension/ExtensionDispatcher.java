@@ -72,7 +72,7 @@ public final class ExtensionDispatcher {
         for (CommandSpec command : ExtensionRegistry.commands()) {
             // Subscriptions have their handlers on the event loop.
             if (command.isNamed() && !SUBSCRIPTIONS.contains(command)) {
-                commands.add(command.name(), call -> byName(command, call));
+                commands.add(command, call -> byName(command, call));
             }
         }
     }

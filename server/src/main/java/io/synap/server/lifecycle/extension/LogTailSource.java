@@ -13,6 +13,7 @@ import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.logs.query.tail.TailCursor;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -38,7 +39,7 @@ import java.util.Set;
 /** Opens live tails of projects. The start is fixed here, so a tail misses nothing after its answer. Confined to one event loop. */
 public final class LogTailSource implements SubscriptionSource {
 
-    private static final String COMMAND = "logs.subscribe";
+    private static final CommandSpec COMMAND = LogSearchDescriptors.SUBSCRIBE;
     private static final FieldSchema ARGUMENTS = LogSearchDescriptors.TAIL_QUERY;
 
     private static final FieldSchema ALL_QUERY = FieldSchema.of(ExtensionFields.PROJECT.optional(), ARGUMENTS);
@@ -56,7 +57,7 @@ public final class LogTailSource implements SubscriptionSource {
         this.rooms = rooms;
         this.access = access;
         commands.add(COMMAND, call -> call.live().subscribe(call, this))
-                .add("logs.unsubscribe", UnsubscribeHandlers::leave);
+                .add(LogSearchDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::leave);
     }
 
     public List<SubscriptionRoute> livePaths() {

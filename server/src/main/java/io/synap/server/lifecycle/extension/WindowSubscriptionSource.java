@@ -7,6 +7,7 @@ import io.synap.monitoring.descriptor.RequestMetricDescriptors;
 import io.synap.monitoring.window.EndpointMetricsRow;
 import io.synap.monitoring.window.RequestMetricCommands;
 import io.synap.monitoring.window.RequestMetricFeed;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens subscriptions to the windows of requests. Confined to one event loop. */
 public final class WindowSubscriptionSource implements SubscriptionSource {
-    private static final String COMMAND = "monitor.subscribe";
+    private static final CommandSpec COMMAND = RequestMetricDescriptors.SUBSCRIBE;
     private static final FieldSchema ARGUMENTS = RequestMetricDescriptors.WINDOW_QUERY;
     private static final long PAUSE_MILLIS = 500;
 

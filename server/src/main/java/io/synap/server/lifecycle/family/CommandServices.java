@@ -65,7 +65,7 @@ public record CommandServices(
         implements EmbeddedCommandProvider, HttpCommandProvider {
     @Override
     public void register(CommandExecutor loop, CommandMetricsRecorder metrics) {
-        var _ = new CommandFamilies(loop, this, metrics);
+        var _ = new EventLoopHandlers(loop, this, metrics);
     }
 
     @Override
@@ -75,7 +75,7 @@ public record CommandServices(
 
     @Override
     public HttpRoutes routes(CommandExecutor loop, CommandMetricsRecorder metrics) {
-        return new CommandFamilies(loop, this, metrics).routes();
+        return new EventLoopHandlers(loop, this, metrics).routes();
     }
 
     @Override

@@ -38,7 +38,8 @@ public final class RespCommandTable {
         return decorated((_, handler) -> call -> call.executeOrContinue(handler));
     }
 
-    public void add(String respName, RespCommandHandler handler) {
+    public void add(CommandSpec command, RespCommandHandler handler) {
+        String respName = command.redisName();
         int index = CommandCatalogue.indexOf(respName);
         CommandSpec spec = CommandCatalogue.ALL.get(index);
         commands.put(

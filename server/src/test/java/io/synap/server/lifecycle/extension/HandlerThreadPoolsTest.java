@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.Permission;
 import io.synap.server.Eventually;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -16,12 +15,12 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class HandlerThreadPoolsTest {
-    private static final CommandSpec READ = ExtensionCommands.command(Permission.READ, "logs.read", "");
+    private static final CommandSpec READ = ExtensionCommands.newGroup().read("logs.read", "");
     private static final int THREADS = 4;
 
     @Test
     void stalledExportsLeaveThreadsForOtherProjects() throws Exception {
-        CommandSpec export = READ.with(CommandTrait.STREAMS, CommandTrait.WAITS);
+        CommandSpec export = READ.renamed("logs.export").with(CommandTrait.STREAMS, CommandTrait.WAITS);
         HandlerThreadPools pools = new HandlerThreadPools(1, 0);
         Callable<String> stalled = () -> {
             new Semaphore(0).acquire();

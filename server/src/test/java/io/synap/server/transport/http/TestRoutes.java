@@ -16,7 +16,7 @@ import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.pubsub.PubSubLimits;
 import io.synap.server.data.pubsub.PubSubService;
-import io.synap.server.lifecycle.family.CommandFamilies;
+import io.synap.server.lifecycle.family.EventLoopHandlers;
 import io.synap.server.transport.http.openapi.OpenApiRoutes;
 import java.time.Clock;
 import java.util.List;
@@ -46,10 +46,10 @@ public final class TestRoutes {
         return loop.commands();
     }
 
-    private static CommandFamilies families(DataNode node, CommandExecutor loop) {
+    private static EventLoopHandlers families(DataNode node, CommandExecutor loop) {
         PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         ChangeFeed feed = new ChangeFeed(node, null, ChangeFeedLimits.DEFAULTS);
-        return new CommandFamilies(
+        return new EventLoopHandlers(
                 loop,
                 HttpServerFixture.services(
                         node, AccessControl.OPEN, feed, new FakeAdmin(), pubSub, HttpServerFixture.logs(node)),

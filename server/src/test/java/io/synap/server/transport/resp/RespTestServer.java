@@ -29,7 +29,7 @@ import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.SharedScriptState;
 import io.synap.server.data.stream.StreamLimits;
-import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.lifecycle.family.RespCommandServices;
 import io.synap.server.transport.resp.command.RespAdminOperations;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
@@ -63,7 +63,7 @@ public final class RespTestServer implements AutoCloseable {
     private final DelayedQuorum.@Nullable OfNode majority;
     private final DataNode node;
     private final PubSubService pubSub;
-    private final RespCommandFamilies families;
+    private final RespCommandServices families;
     private final RespServer server;
     private final int port;
     private final RespMetrics metrics = new RespMetrics();
@@ -120,8 +120,8 @@ public final class RespTestServer implements AutoCloseable {
                 new InProcessRespExecutor(shared, loopMetrics(new RespMetrics()), access, loop, bytesMax);
     }
 
-    private static RespCommandFamilies families(DataNode node, PubSubService pubSub, LiveSettings live) {
-        return new RespCommandFamilies(
+    private static RespCommandServices families(DataNode node, PubSubService pubSub, LiveSettings live) {
+        return new RespCommandServices(
                 StreamLimits.DEFAULTS,
                 new QueueLimits(1024 * 1024, 10_000),
                 pubSub,

@@ -16,24 +16,24 @@ public final class RespBitmapCommands {
     /** Creates the handlers for one thread. */
     public static void register(RespCommandTable table) {
         RespBitFieldCommands fields = new RespBitFieldCommands();
-        table.add("GETBIT", CollectionAccessor.locked(1, fields::getBit));
-        table.add("SETBIT", CollectionAccessor.locked(1, fields::setBit));
-        table.add("BITFIELD", request -> fields.bitField(request, false));
-        table.add("BITFIELD_RO", request -> fields.bitField(request, true));
+        table.add(BitmapDescriptors.GETBIT, CollectionAccessor.locked(1, fields::getBit));
+        table.add(BitmapDescriptors.SETBIT, CollectionAccessor.locked(1, fields::setBit));
+        table.add(BitmapDescriptors.BITFIELD, request -> fields.bitField(request, false));
+        table.add(BitmapDescriptors.BITFIELD_RO, request -> fields.bitField(request, true));
 
         NativeBuffer buffer = new NativeBuffer(RespBitScanCommand.STEP_BYTES);
-        table.add("BITCOUNT", request -> RespBitScanCommand.count(request, buffer.address()));
-        table.add("BITPOS", request -> RespBitScanCommand.position(request, buffer.address()));
+        table.add(BitmapDescriptors.BITCOUNT, request -> RespBitScanCommand.count(request, buffer.address()));
+        table.add(BitmapDescriptors.BITPOS, request -> RespBitScanCommand.position(request, buffer.address()));
         // One at a time takes steps, because it keeps memory for its result between them.
         RespBitOpCommand inSteps = new RespBitOpCommand(buffer.address(), true);
         RespBitOpCommand atOnce = new RespBitOpCommand(buffer.address(), false);
-        table.add("BITOP", request -> (inSteps.isRunning() ? atOnce : inSteps).execute(request));
+        table.add(BitmapDescriptors.BITOP, request -> (inSteps.isRunning() ? atOnce : inSteps).execute(request));
 
         RespHyperLogLogCommands sketches = new RespHyperLogLogCommands();
-        table.add("PFADD", CollectionAccessor.locked(1, sketches::add));
-        table.add("PFCOUNT", sketches::count);
-        table.add("PFMERGE", sketches::merge);
-        table.add("LCS", RespLcsCommand::execute);
+        table.add(BitmapDescriptors.PFADD, CollectionAccessor.locked(1, sketches::add));
+        table.add(BitmapDescriptors.PFCOUNT, sketches::count);
+        table.add(BitmapDescriptors.PFMERGE, sketches::merge);
+        table.add(BitmapDescriptors.LCS, RespLcsCommand::execute);
     }
 
     static void ensureFewKeys(int keys) {

@@ -13,6 +13,7 @@ import static io.synap.protocol.command.Route.post;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
@@ -39,6 +40,19 @@ public final class CollectionDescriptors {
     private static final FieldSchema USAGE = FieldSchema.of(
             integer("memory_bytes", "The memory of these keys."),
             map("operations", INTEGER, "How often each command was called by name or route since the start."));
+
+    private static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
+    static final CommandSpec REDIS_CALL = general("redis.call", "Executes a command of the Redis protocol.")
+            .flagged(CommandFlag.WRITE)
+            .with(CommandTrait.RETURNS_DATA)
+            .retried(RetrySafety.IN_SESSION);
+    static final CommandSpec REDIS_CALL_RO = general(
+                    "redis.call_ro", "Executes a command of the Redis protocol that only reads.")
+            .flagged(CommandFlag.READONLY);
+    static final CommandSpec SCRIPT_FLUSH = ofAllScripts("flush", "Removes all scripts from the cache.")
+            .answers(integer("cleared", "How many scripts were removed."));
+    static final CommandSpec SCRIPT_KILL = ofAllScripts("kill", "Stops the long scripts that have not written.")
+            .answers(flag("terminated", "Whether a script was running, and was stopped."));
 
     static final List<CommandSpec> STATISTICS = List.of(
             stats(CommandFamily.HASH, "hash", "hashes").answers(keys("total_hashes"), items("total_fields"), USAGE),
@@ -69,33 +83,24 @@ public final class CollectionDescriptors {
                             USAGE,
                             calls("pfadd", "pfcount", "pfmerge")));
 
-    private static final List<CommandSpec> OTHERS = List.of(
-            general("redis.call", "Executes a command of the Redis protocol.")
-                    .flagged(CommandFlag.WRITE)
-                    .with(CommandTrait.RETURNS_DATA)
-                    .retried(RetrySafety.IN_SESSION),
-            general("redis.call_ro", "Executes a command of the Redis protocol that only reads.")
-                    .flagged(CommandFlag.READONLY),
-            ofAllScripts("flush", "Removes all scripts from the cache.")
-                    .answers(integer("cleared", "How many scripts were removed.")),
-            ofAllScripts("kill", "Stops the long scripts that have not written.")
-                    .answers(flag("terminated", "Whether a script was running, and was stopped.")));
-
     private CollectionDescriptors() {}
 
     /** These Redis commands, and the named commands. A Redis command gives up its name if a mapping needs it. */
-    public static List<CommandSpec> with(List<List<CommandSpec>> redisCommands) {
+    public static List<CommandSpec> with(CommandGroup... redisCommands) {
         Map<String, CommandSpec> byRedisName = new HashMap<>();
         List<CommandSpec> all = new ArrayList<>();
-        redisCommands.stream().flatMap(List::stream).forEach(spec -> {
+        CommandGroup.commandsOf(redisCommands).forEach(spec -> {
             byRedisName.put(spec.redisName(), spec);
-            all.add(RespCommandMappings.find(spec.name()) == null ? spec : spec.renamed("resp." + spec.name()));
+            all.add(
+                    RespCommandMappings.find(spec.name()) == null
+                            ? spec
+                            : spec.renamed("resp." + spec.name()).freeze());
         });
-        all.addAll(OTHERS);
-        all.addAll(STATISTICS);
+        all.addAll(CommandGroup.commandsOf(ALL));
         for (RespCommandMapping row : RespCommandMappings.ALL) {
             all.add(of(row, Objects.requireNonNull(byRedisName.get(row.redisName()), row.name())));
         }
+        all.addAll(CommandGroup.commandsOf(TransactionDescriptors.ALL));
         return all;
     }
 
@@ -103,41 +108,44 @@ public final class CollectionDescriptors {
         CommandSpec spec = redis.renamed(row.name()).redis("", 0, KeySpec.NONE).named();
         for (RespCommandMapping.Argument argument : row.fields()) {
             if (argument.type() == FieldType.KEY || argument.type() == FieldType.KEYS) {
-                spec = spec.of(ResourceKind.KEY, argument.field());
+                spec.of(ResourceKind.KEY, argument.field());
             }
         }
         for (RespCommandMapping.Endpoint endpoint : row.endpoints()) {
-            spec = spec.at(endpoint.route());
+            spec.at(endpoint.route());
         }
         if (redis.has(CommandFlag.BLOCKING)) {
-            spec = spec.with(CommandTrait.WAITS);
+            spec.with(CommandTrait.WAITS);
         }
         if (redis.mayWrite() && redis.keys().any()) {
-            spec = spec.flagged(CommandFlag.WRITE);
+            spec.flagged(CommandFlag.WRITE);
         } else {
-            spec = spec.without(CommandTrait.RETURNS_DATA);
+            spec.without(CommandTrait.RETURNS_DATA);
         }
         return spec.takes(row.request())
                 .answers(row.response())
-                .retried(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY);
+                .retried(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY)
+                .freeze();
     }
 
     /** The command that it carries needs the permissions, and counts in the quota. */
     private static CommandSpec general(String name, String summary) {
-        return CommandSpec.other(CommandFamily.SERVER, Permission.READ, name, summary)
+        return ALL.other(Permission.READ, name, summary)
                 .takes(ARGS)
                 .answers(any("result", "The reply."))
                 .counts(RateLimitClass.FREE);
     }
 
     private static CommandSpec ofAllScripts(String verb, String summary) {
-        return CommandSpec.other(CommandFamily.SCRIPT, Permission.WRITE, "script." + verb, summary)
+        return ALL.in(CommandFamily.SCRIPT)
+                .other(Permission.WRITE, "script." + verb, summary)
                 .with(CommandTrait.ON_ALL_NAMES)
                 .at(post("/script/" + verb).compatible());
     }
 
     private static CommandSpec stats(CommandFamily family, String prefix, String things) {
-        return CommandSpec.read(family, prefix + ".stats", "Returns figures about all " + things + ".")
+        return ALL.in(family)
+                .read(prefix + ".stats", "Returns figures about all " + things + ".")
                 .with(CommandTrait.ON_ALL_NAMES)
                 .at(get("/" + prefix + "/stats").compatible());
     }

@@ -33,15 +33,15 @@ public final class CollectionHandlerRegistry {
         CommandRegistry commands = loop.commands();
         rows = new RespBridgeHandlers(loop, limits, shared.redis(), shared.counts());
         for (RespCommandMapping row : RespCommandMappings.ALL) {
-            commands.add(row.name(), call -> rows.execute(row, call, call.payload(), false));
+            commands.add(CommandCatalogue.get(row.name()), call -> rows.execute(row, call, call.payload(), false));
         }
-        for (String name : RespBridgeHandlers.GENERAL) {
-            CommandSpec spec = CommandCatalogue.get(name);
-            commands.add(name, call -> rows.general(spec, call));
+        for (CommandSpec spec : RespBridgeHandlers.GENERAL) {
+            commands.add(spec, call -> rows.general(spec, call));
         }
-        commands.add("script.flush", rows::flushScripts).add("script.kill", rows::killScript);
+        commands.add(CollectionDescriptors.SCRIPT_FLUSH, rows::flushScripts)
+                .add(CollectionDescriptors.SCRIPT_KILL, rows::killScript);
         for (CommandSpec spec : CollectionDescriptors.STATISTICS) {
-            commands.add(spec.name(), call -> {
+            commands.add(spec, call -> {
                 PendingReply client = loop.current();
                 call.defer(
                         new CollectionStatsScan(spec, loop.access(), shared.counts(), key -> cardinality(key, client)));

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /** Executes named commands as commands of the Redis protocol. Confined to one event loop. */
 public final class RespBridgeHandlers {
     /** The commands that carry a command of the Redis protocol. */
-    static final List<String> GENERAL = List.of("redis.call", "redis.call_ro");
+    static final List<CommandSpec> GENERAL =
+            List.of(CollectionDescriptors.REDIS_CALL, CollectionDescriptors.REDIS_CALL_RO);
 
     private static final int ARGUMENT_LOG_BYTES = 96;
 

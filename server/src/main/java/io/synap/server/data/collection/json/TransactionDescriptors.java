@@ -14,6 +14,7 @@ import static io.synap.protocol.command.JsonType.mapOf;
 import static io.synap.protocol.command.Route.post;
 
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
@@ -21,7 +22,6 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import java.util.List;
 
 /** The named commands of transactions. Immutable. */
 public final class TransactionDescriptors {
@@ -34,38 +34,40 @@ public final class TransactionDescriptors {
             map("watch_rooms", INTEGER, "The next offset that each of these rooms must have; 0 if it is absent.");
     static final Field KEYS = array("keys", STRING, "The keys; at most limits.command_batch_max.");
 
-    public static final List<CommandSpec> ALL = List.of(
-            execution("run", "Executes several commands as one, if the watched keys are unchanged.")
-                    .takes(COMMANDS, optional(WATCH, WATCH_ROOMS))
-                    .retried(RetrySafety.IN_SESSION)
-                    .at(post("/api/v1/transactions")),
-            preparation("multi", "Begins to queue the writes that have a client_id."),
-            execution("exec", "Executes the queued writes as one, if the watched keys are unchanged.")
-                    .takes(optional(CLIENT_ID))
-                    .at(post("/transaction/exec").compatible()),
-            preparation("discard", "Drops the queued writes."),
-            preparation("unwatch", "Forgets the watched keys."),
-            CommandSpec.read(
-                            CommandFamily.KEY,
-                            "transaction.watch",
-                            "Returns the versions of keys, and keeps them for a client_id.")
-                    .of(ResourceKind.KEY, KEYS)
-                    .takes(KEYS, optional(CLIENT_ID))
-                    .answers(SUCCESS, MESSAGE, map("versions", INTEGER, "The version of each key; 0 if it is absent."))
-                    .at(post("/transaction/watch").compatible()));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.KEY);
+
+    static final CommandSpec TRANSACTION_RUN = execution(
+                    "run", "Executes several commands as one, if the watched keys are unchanged.")
+            .takes(COMMANDS, optional(WATCH, WATCH_ROOMS))
+            .retried(RetrySafety.IN_SESSION)
+            .at(post("/api/v1/transactions"));
+    static final CommandSpec TRANSACTION_MULTI =
+            preparation("multi", "Begins to queue the writes that have a client_id.");
+    static final CommandSpec TRANSACTION_EXEC = execution(
+                    "exec", "Executes the queued writes as one, if the watched keys are unchanged.")
+            .takes(optional(CLIENT_ID))
+            .at(post("/transaction/exec").compatible());
+    static final CommandSpec TRANSACTION_DISCARD = preparation("discard", "Drops the queued writes.");
+    static final CommandSpec TRANSACTION_UNWATCH = preparation("unwatch", "Forgets the watched keys.");
+    static final CommandSpec TRANSACTION_WATCH = ALL.read(
+                    "transaction.watch", "Returns the versions of keys, and keeps them for a client_id.")
+            .of(ResourceKind.KEY, KEYS)
+            .takes(KEYS, optional(CLIENT_ID))
+            .answers(SUCCESS, MESSAGE, map("versions", INTEGER, "The version of each key; 0 if it is absent."))
+            .at(post("/transaction/watch").compatible());
 
     private TransactionDescriptors() {}
 
     /** One that changes no data. */
     private static CommandSpec preparation(String verb, String summary) {
-        return CommandSpec.other(CommandFamily.KEY, Permission.WRITE, "transaction." + verb, summary)
+        return ALL.other(Permission.WRITE, "transaction." + verb, summary)
                 .takes(optional(CLIENT_ID))
                 .answers(SUCCESS, MESSAGE)
                 .at(post("/transaction/" + verb).compatible());
     }
 
     private static CommandSpec execution(String verb, String summary) {
-        return CommandSpec.write(CommandFamily.KEY, "transaction." + verb, summary)
+        return ALL.write("transaction." + verb, summary)
                 .answers(
                         SUCCESS,
                         optional(

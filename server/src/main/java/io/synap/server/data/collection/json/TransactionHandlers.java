@@ -84,18 +84,18 @@ final class TransactionHandlers {
 
     void register() {
         loop.commands()
-                .add("transaction.run", this::run)
-                .add("transaction.exec", this::exec)
-                .add("transaction.watch", this::watch)
-                .add("transaction.multi", call -> {
+                .add(TransactionDescriptors.TRANSACTION_RUN, this::run)
+                .add(TransactionDescriptors.TRANSACTION_EXEC, this::exec)
+                .add(TransactionDescriptors.TRANSACTION_WATCH, this::watch)
+                .add(TransactionDescriptors.TRANSACTION_MULTI, call -> {
                     open.begin(owner(call), access.now());
                     done(call, "Transaction started").endObject();
                 })
-                .add("transaction.discard", call -> {
+                .add(TransactionDescriptors.TRANSACTION_DISCARD, call -> {
                     open.discard(owner(call), access.now());
                     done(call, "Transaction discarded").endObject();
                 })
-                .add("transaction.unwatch", call -> {
+                .add(TransactionDescriptors.TRANSACTION_UNWATCH, call -> {
                     open.unwatch(owner(call), access.now());
                     done(call, "Keys unwatched").endObject();
                 });
@@ -373,7 +373,7 @@ final class TransactionHandlers {
         }
         CommandSpec spec = command.spec();
         boolean isOnKeys = spec.domain() == PermissionDomain.KV && !spec.names().isEmpty();
-        boolean isGeneral = RespBridgeHandlers.GENERAL.contains(spec.name());
+        boolean isGeneral = RespBridgeHandlers.GENERAL.contains(spec);
         if (!(isOnKeys || isGeneral || spec.retry() == RetrySafety.IN_SESSION)
                 || spec.name().startsWith("transaction.")) {
             throw notInTransactions(spec.name());

@@ -1,6 +1,7 @@
 package io.synap.server.data.collection.sorted;
 
 import io.synap.engine.kv.CollectionCursor;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.resp.DoubleText;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
@@ -9,20 +10,24 @@ import io.synap.server.transport.resp.RespCommandContext;
 /** The arguments of a search for positions. Confined to one event loop. */
 final class GeoQuery {
     /** The commands, by their names. */
+    @SuppressWarnings("ImmutableEnumChecker") // Descriptors are frozen.
     enum Form {
-        GEORADIUS(1, 6),
-        GEORADIUS_RO(1, 6),
-        GEORADIUSBYMEMBER(1, 5),
-        GEORADIUSBYMEMBER_RO(1, 5),
-        GEOSEARCH(1, 2),
-        GEOSEARCHSTORE(2, 3);
+        GEORADIUS(GeoDescriptors.GEORADIUS, 1, 6),
+        GEORADIUS_RO(GeoDescriptors.GEORADIUS_RO, 1, 6),
+        GEORADIUSBYMEMBER(GeoDescriptors.GEORADIUSBYMEMBER, 1, 5),
+        GEORADIUSBYMEMBER_RO(GeoDescriptors.GEORADIUSBYMEMBER_RO, 1, 5),
+        GEOSEARCH(GeoDescriptors.GEOSEARCH, 1, 2),
+        GEOSEARCHSTORE(GeoDescriptors.GEOSEARCHSTORE, 2, 3);
+
+        final CommandSpec command;
 
         /** The argument with the key that is searched. */
         final int source;
 
         private final int firstOption;
 
-        Form(int source, int firstOption) {
+        Form(CommandSpec command, int source, int firstOption) {
+            this.command = command;
             this.source = source;
             this.firstOption = firstOption;
         }

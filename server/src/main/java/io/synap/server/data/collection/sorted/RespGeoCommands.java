@@ -25,12 +25,12 @@ final class RespGeoCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("GEOADD", this::add);
-        table.add("GEOPOS", locked(1, this::positions));
-        table.add("GEOHASH", locked(1, this::hashes));
-        table.add("GEODIST", locked(1, this::distance));
+        table.add(GeoDescriptors.GEOADD, this::add);
+        table.add(GeoDescriptors.GEOPOS, locked(1, this::positions));
+        table.add(GeoDescriptors.GEOHASH, locked(1, this::hashes));
+        table.add(GeoDescriptors.GEODIST, locked(1, this::distance));
         for (GeoQuery.Form form : GeoQuery.Form.values()) {
-            table.add(form.name(), request -> RespGeoSearchCommand.execute(keys, request, form));
+            table.add(form.command, request -> RespGeoSearchCommand.execute(keys, request, form));
         }
     }
 

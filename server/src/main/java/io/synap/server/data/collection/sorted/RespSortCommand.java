@@ -99,8 +99,12 @@ final class RespSortCommand extends SortedResultCommand {
 
     static void register(RespCommandTable table, CollectionAccessor keys) {
         NativeByteString name = new NativeByteString();
-        table.add("SORT", request -> request.run(new RespSortCommand(keys, parse(request, true), name)));
-        table.add("SORT_RO", request -> request.run(new RespSortCommand(keys, parse(request, false), name)));
+        table.add(
+                SortedSetDescriptors.SORT,
+                request -> request.run(new RespSortCommand(keys, parse(request, true), name)));
+        table.add(
+                SortedSetDescriptors.SORT_RO,
+                request -> request.run(new RespSortCommand(keys, parse(request, false), name)));
     }
 
     private static Options parse(RespCommandContext request, boolean mayStore) {

@@ -81,11 +81,13 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     static void register(RespCommandTable table, CollectionAccessor keys) {
-        for (Kind kind : Kind.values()) {
-            table.add(kind.name(), request -> execute(keys, request, kind, Result.REPLIED));
-            table.add(kind + "STORE", request -> execute(keys, request, kind, Result.STORED));
-        }
-        table.add("ZINTERCARD", request -> execute(keys, request, Kind.ZINTER, Result.COUNTED));
+        table.add(SortedSetDescriptors.ZUNION, request -> execute(keys, request, Kind.ZUNION, Result.REPLIED));
+        table.add(SortedSetDescriptors.ZUNIONSTORE, request -> execute(keys, request, Kind.ZUNION, Result.STORED));
+        table.add(SortedSetDescriptors.ZINTER, request -> execute(keys, request, Kind.ZINTER, Result.REPLIED));
+        table.add(SortedSetDescriptors.ZINTERSTORE, request -> execute(keys, request, Kind.ZINTER, Result.STORED));
+        table.add(SortedSetDescriptors.ZDIFF, request -> execute(keys, request, Kind.ZDIFF, Result.REPLIED));
+        table.add(SortedSetDescriptors.ZDIFFSTORE, request -> execute(keys, request, Kind.ZDIFF, Result.STORED));
+        table.add(SortedSetDescriptors.ZINTERCARD, request -> execute(keys, request, Kind.ZINTER, Result.COUNTED));
     }
 
     private static void execute(CollectionAccessor keys, RespCommandContext request, Kind kind, Result result) {

@@ -64,34 +64,34 @@ public final class RespSortedSetCommands {
     }
 
     private void register(RespCommandTable table) {
-        table.add("ZADD", request -> add(request, 0));
-        table.add("ZINCRBY", request -> add(request, INCREMENTS));
-        table.add("ZREM", request -> keys.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
+        table.add(SortedSetDescriptors.ZADD, request -> add(request, 0));
+        table.add(SortedSetDescriptors.ZINCRBY, request -> add(request, INCREMENTS));
+        table.add(SortedSetDescriptors.ZREM, request -> keys.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
         table.add(
-                "ZCARD",
+                SortedSetDescriptors.ZCARD,
                 locked(1, request -> request.reply().integer(read(request).size())));
-        table.add("ZSCORE", locked(1, request -> score(request, read(request), 2)));
-        table.add("ZMSCORE", locked(1, this::scores));
-        table.add("ZRANK", locked(1, request -> rank(request, false)));
-        table.add("ZREVRANK", locked(1, request -> rank(request, true)));
+        table.add(SortedSetDescriptors.ZSCORE, locked(1, request -> score(request, read(request), 2)));
+        table.add(SortedSetDescriptors.ZMSCORE, locked(1, this::scores));
+        table.add(SortedSetDescriptors.ZRANK, locked(1, request -> rank(request, false)));
+        table.add(SortedSetDescriptors.ZREVRANK, locked(1, request -> rank(request, true)));
         table.add(
-                "ZRANDMEMBER",
+                SortedSetDescriptors.ZRANDMEMBER,
                 locked(
                         1,
                         request -> RespRandomMemberCommand.execute(
                                 keys, request, SORTED_SET, "WITHSCORES", MEMBER_AND_SCORE)));
         table.add(
-                "ZSCAN",
+                SortedSetDescriptors.ZSCAN,
                 locked(
                         1,
                         request -> RespCollectionScanCommand.execute(
                                 keys, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT)));
-        table.add("ZPOPMIN", locked(1, request -> pop(request, true)));
-        table.add("ZPOPMAX", locked(1, request -> pop(request, false)));
-        table.add("BZPOPMIN", request -> popOrWait(request, true));
-        table.add("BZPOPMAX", request -> popOrWait(request, false));
-        table.add("ZMPOP", request -> popSeveral(request, false));
-        table.add("BZMPOP", request -> popSeveral(request, true));
+        table.add(SortedSetDescriptors.ZPOPMIN, locked(1, request -> pop(request, true)));
+        table.add(SortedSetDescriptors.ZPOPMAX, locked(1, request -> pop(request, false)));
+        table.add(SortedSetDescriptors.BZPOPMIN, request -> popOrWait(request, true));
+        table.add(SortedSetDescriptors.BZPOPMAX, request -> popOrWait(request, false));
+        table.add(SortedSetDescriptors.ZMPOP, request -> popSeveral(request, false));
+        table.add(SortedSetDescriptors.BZMPOP, request -> popSeveral(request, true));
     }
 
     private CollectionCursor read(RespCommandContext request) {

@@ -24,23 +24,25 @@ final class RespSortedSetRangeCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("ZRANGE", locked(1, request -> range(request, null, false)));
-        table.add("ZREVRANGE", locked(1, request -> range(request, Unit.RANK, true)));
-        table.add("ZRANGEBYSCORE", locked(1, request -> range(request, Unit.SCORE, false)));
-        table.add("ZREVRANGEBYSCORE", locked(1, request -> range(request, Unit.SCORE, true)));
-        table.add("ZRANGEBYLEX", locked(1, request -> range(request, Unit.MEMBER, false)));
-        table.add("ZREVRANGEBYLEX", locked(1, request -> range(request, Unit.MEMBER, true)));
-        table.add("ZCOUNT", locked(1, request -> count(request, Unit.SCORE)));
-        table.add("ZLEXCOUNT", locked(1, request -> count(request, Unit.MEMBER)));
+        table.add(SortedSetDescriptors.ZRANGE, locked(1, request -> range(request, null, false)));
+        table.add(SortedSetDescriptors.ZREVRANGE, locked(1, request -> range(request, Unit.RANK, true)));
+        table.add(SortedSetDescriptors.ZRANGEBYSCORE, locked(1, request -> range(request, Unit.SCORE, false)));
+        table.add(SortedSetDescriptors.ZREVRANGEBYSCORE, locked(1, request -> range(request, Unit.SCORE, true)));
+        table.add(SortedSetDescriptors.ZRANGEBYLEX, locked(1, request -> range(request, Unit.MEMBER, false)));
+        table.add(SortedSetDescriptors.ZREVRANGEBYLEX, locked(1, request -> range(request, Unit.MEMBER, true)));
+        table.add(SortedSetDescriptors.ZCOUNT, locked(1, request -> count(request, Unit.SCORE)));
+        table.add(SortedSetDescriptors.ZLEXCOUNT, locked(1, request -> count(request, Unit.MEMBER)));
         table.add(
-                "ZREMRANGEBYRANK", locked(1, request -> remove(request, Unit.RANK, KeyspaceEventType.ZREMRANGEBYRANK)));
+                SortedSetDescriptors.ZREMRANGEBYRANK,
+                locked(1, request -> remove(request, Unit.RANK, KeyspaceEventType.ZREMRANGEBYRANK)));
         table.add(
-                "ZREMRANGEBYSCORE",
+                SortedSetDescriptors.ZREMRANGEBYSCORE,
                 locked(1, request -> remove(request, Unit.SCORE, KeyspaceEventType.ZREMRANGEBYSCORE)));
         table.add(
-                "ZREMRANGEBYLEX", locked(1, request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX)));
+                SortedSetDescriptors.ZREMRANGEBYLEX,
+                locked(1, request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX)));
         RespCommandHandler store = locked(2, this::store);
-        table.add("ZRANGESTORE", request -> {
+        table.add(SortedSetDescriptors.ZRANGESTORE, request -> {
             if (CollectionAccessor.hasLogSpace(request)) {
                 store.execute(request);
             }

@@ -5,110 +5,120 @@ import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
 
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
-import io.synap.protocol.command.Permission;
-import java.util.List;
 
 /** The commands on sorted sets, and SORT. Immutable. */
 public final class SortedSetDescriptors {
     private static final KeySpec SOURCES = KeySpec.NONE.counted(1);
     private static final KeySpec STORED = KeySpec.ONE.counted(2);
 
-    public static final List<CommandSpec> ALL = List.of(
-            write("add", "Adds members, or changes their scores.").redis("ZADD", -4, KeySpec.ONE, DENYOOM, FAST),
-            take("incrby", "Adds to the score of a member.").redis("ZINCRBY", 4, KeySpec.ONE, DENYOOM, FAST),
-            write("rem", "Removes members.").redis("ZREM", -3, KeySpec.ONE, FAST),
-            read("card", "Returns the number of members.").redis("ZCARD", 2, KeySpec.ONE, FAST),
-            read("score", "Returns the score of a member.").redis("ZSCORE", 3, KeySpec.ONE, FAST),
-            read("mscore", "Returns the scores of several members.").redis("ZMSCORE", -3, KeySpec.ONE, FAST),
-            read("rank", "Returns the rank of a member, from the lowest score.").redis("ZRANK", -3, KeySpec.ONE, FAST),
-            read("revrank", "Returns the rank of a member, from the highest score.")
-                    .redis("ZREVRANK", -3, KeySpec.ONE, FAST),
-            read("randmember", "Returns random members.").redis("ZRANDMEMBER", -2, KeySpec.ONE),
-            read("scan", "Returns some members with their scores, and a cursor for more.")
-                    .redis("ZSCAN", -3, KeySpec.ONE),
-            read("count", "Counts the members between two scores.").redis("ZCOUNT", 4, KeySpec.ONE, FAST),
-            read("lexcount", "Counts the members between two strings.").redis("ZLEXCOUNT", 4, KeySpec.ONE, FAST),
-            read("range", "Returns the members between two ranks, scores or strings.")
-                    .redis("ZRANGE", -4, KeySpec.ONE),
-            read("revrange", "Returns the members between two ranks, from the highest score.")
-                    .redis("ZREVRANGE", -4, KeySpec.ONE),
-            read("rangebyscore", "Returns the members between two scores.").redis("ZRANGEBYSCORE", -4, KeySpec.ONE),
-            read("revrangebyscore", "Returns the members between two scores, from the highest.")
-                    .redis("ZREVRANGEBYSCORE", -4, KeySpec.ONE),
-            read("rangebylex", "Returns the members between two strings.").redis("ZRANGEBYLEX", -4, KeySpec.ONE),
-            read("revrangebylex", "Returns the members between two strings, from the last.")
-                    .redis("ZREVRANGEBYLEX", -4, KeySpec.ONE),
-            take("rangestore", "Stores a range of members under another key.")
-                    .redis("ZRANGESTORE", -5, KeySpec.TWO, DENYOOM),
-            write("remrangebyrank", "Removes the members between two ranks.").redis("ZREMRANGEBYRANK", 4, KeySpec.ONE),
-            write("remrangebyscore", "Removes the members between two scores.")
-                    .redis("ZREMRANGEBYSCORE", 4, KeySpec.ONE),
-            write("remrangebylex", "Removes the members between two strings.").redis("ZREMRANGEBYLEX", 4, KeySpec.ONE),
-            take("popmin", "Removes and returns the members with the lowest scores.")
-                    .redis("ZPOPMIN", -2, KeySpec.ONE, FAST)
-                    .with(CommandTrait.RETURNS_DATA),
-            take("popmax", "Removes and returns the members with the highest scores.")
-                    .redis("ZPOPMAX", -2, KeySpec.ONE, FAST)
-                    .with(CommandTrait.RETURNS_DATA),
-            take("mpop", "Removes and returns members of the first sorted set that exists.")
-                    .redis("ZMPOP", -4, KeySpec.NONE.counted(1))
-                    .with(CommandTrait.RETURNS_DATA),
-            take("bpopmin", "Waits for a member, and removes and returns the one with the lowest score.")
-                    .redis("BZPOPMIN", -3, KeySpec.ALL_BUT_LAST, BLOCKING, FAST)
-                    .with(CommandTrait.RETURNS_DATA),
-            take("bpopmax", "Waits for a member, and removes and returns the one with the highest score.")
-                    .redis("BZPOPMAX", -3, KeySpec.ALL_BUT_LAST, BLOCKING, FAST)
-                    .with(CommandTrait.RETURNS_DATA),
-            take("bmpop", "Waits for one of several sorted sets, and removes and returns members of it.")
-                    .redis("BZMPOP", -5, KeySpec.NONE.counted(2), BLOCKING)
-                    .with(CommandTrait.RETURNS_DATA),
-            read("union", "Returns the members that are in any of several keys.")
-                    .redis("ZUNION", -3, SOURCES),
-            read("inter", "Returns the members that are in all of several keys.")
-                    .redis("ZINTER", -3, SOURCES),
-            read("diff", "Returns the members that are only in the first of several keys.")
-                    .redis("ZDIFF", -3, SOURCES),
-            read("intercard", "Counts the members that are in all of several keys.")
-                    .redis("ZINTERCARD", -3, SOURCES),
-            take("unionstore", "Stores the members that are in any of several keys.")
-                    .redis("ZUNIONSTORE", -4, STORED, DENYOOM),
-            take("interstore", "Stores the members that are in all of several keys.")
-                    .redis("ZINTERSTORE", -4, STORED, DENYOOM),
-            take("diffstore", "Stores the members that are only in the first of several keys.")
-                    .redis("ZDIFFSTORE", -4, STORED, DENYOOM),
-            CommandSpec.write(
-                            CommandFamily.KEY,
-                            "key.sort",
-                            "Sorts a list, set or sorted set, and returns or stores the result.")
-                    .unnamed()
-                    .needs(Permission.READ, Permission.WRITE)
-                    .with(CommandTrait.RETURNS_DATA, CommandTrait.DANGEROUS)
-                    .redis("SORT", -2, KeySpec.ONE.storing(2), DENYOOM),
-            CommandSpec.read(
-                            CommandFamily.KEY,
-                            "key.sort_ro",
-                            "Sorts a list, set or sorted set, and returns the result.")
-                    .unnamed()
-                    .with(CommandTrait.DANGEROUS)
-                    .redis("SORT_RO", -2, KeySpec.ONE));
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.SORTED_SET);
+
+    static final CommandSpec ZADD = ALL.write("sortedset.zadd", "Adds members, or changes their scores.")
+            .redisOnly("ZADD", -4, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec ZINCRBY = ALL.modify("sortedset.zincrby", "Adds to the score of a member.")
+            .redisOnly("ZINCRBY", 4, KeySpec.ONE, DENYOOM, FAST);
+    static final CommandSpec ZREM =
+            ALL.write("sortedset.zrem", "Removes members.").redisOnly("ZREM", -3, KeySpec.ONE, FAST);
+    static final CommandSpec ZCARD =
+            ALL.read("sortedset.zcard", "Returns the number of members.").redisOnly("ZCARD", 2, KeySpec.ONE, FAST);
+    static final CommandSpec ZSCORE =
+            ALL.read("sortedset.zscore", "Returns the score of a member.").redisOnly("ZSCORE", 3, KeySpec.ONE, FAST);
+    static final CommandSpec ZMSCORE = ALL.read("sortedset.zmscore", "Returns the scores of several members.")
+            .redisOnly("ZMSCORE", -3, KeySpec.ONE, FAST);
+    static final CommandSpec ZRANK = ALL.read("sortedset.zrank", "Returns the rank of a member, from the lowest score.")
+            .redisOnly("ZRANK", -3, KeySpec.ONE, FAST);
+    static final CommandSpec ZREVRANK = ALL.read(
+                    "sortedset.zrevrank", "Returns the rank of a member, from the highest score.")
+            .redisOnly("ZREVRANK", -3, KeySpec.ONE, FAST);
+    static final CommandSpec ZRANDMEMBER =
+            ALL.read("sortedset.zrandmember", "Returns random members.").redisOnly("ZRANDMEMBER", -2, KeySpec.ONE);
+    static final CommandSpec ZSCAN = ALL.read(
+                    "sortedset.zscan", "Returns some members with their scores, and a cursor for more.")
+            .redisOnly("ZSCAN", -3, KeySpec.ONE);
+    static final CommandSpec ZCOUNT = ALL.read("sortedset.zcount", "Counts the members between two scores.")
+            .redisOnly("ZCOUNT", 4, KeySpec.ONE, FAST);
+    static final CommandSpec ZLEXCOUNT = ALL.read("sortedset.zlexcount", "Counts the members between two strings.")
+            .redisOnly("ZLEXCOUNT", 4, KeySpec.ONE, FAST);
+    static final CommandSpec ZRANGE = ALL.read(
+                    "sortedset.zrange", "Returns the members between two ranks, scores or strings.")
+            .redisOnly("ZRANGE", -4, KeySpec.ONE);
+    static final CommandSpec ZREVRANGE = ALL.read(
+                    "sortedset.zrevrange", "Returns the members between two ranks, from the highest score.")
+            .redisOnly("ZREVRANGE", -4, KeySpec.ONE);
+    static final CommandSpec ZRANGEBYSCORE = ALL.read(
+                    "sortedset.zrangebyscore", "Returns the members between two scores.")
+            .redisOnly("ZRANGEBYSCORE", -4, KeySpec.ONE);
+    static final CommandSpec ZREVRANGEBYSCORE = ALL.read(
+                    "sortedset.zrevrangebyscore", "Returns the members between two scores, from the highest.")
+            .redisOnly("ZREVRANGEBYSCORE", -4, KeySpec.ONE);
+    static final CommandSpec ZRANGEBYLEX = ALL.read("sortedset.zrangebylex", "Returns the members between two strings.")
+            .redisOnly("ZRANGEBYLEX", -4, KeySpec.ONE);
+    static final CommandSpec ZREVRANGEBYLEX = ALL.read(
+                    "sortedset.zrevrangebylex", "Returns the members between two strings, from the last.")
+            .redisOnly("ZREVRANGEBYLEX", -4, KeySpec.ONE);
+    static final CommandSpec ZRANGESTORE = ALL.modify(
+                    "sortedset.zrangestore", "Stores a range of members under another key.")
+            .redisOnly("ZRANGESTORE", -5, KeySpec.TWO, DENYOOM);
+    static final CommandSpec ZREMRANGEBYRANK = ALL.write(
+                    "sortedset.zremrangebyrank", "Removes the members between two ranks.")
+            .redisOnly("ZREMRANGEBYRANK", 4, KeySpec.ONE);
+    static final CommandSpec ZREMRANGEBYSCORE = ALL.write(
+                    "sortedset.zremrangebyscore", "Removes the members between two scores.")
+            .redisOnly("ZREMRANGEBYSCORE", 4, KeySpec.ONE);
+    static final CommandSpec ZREMRANGEBYLEX = ALL.write(
+                    "sortedset.zremrangebylex", "Removes the members between two strings.")
+            .redisOnly("ZREMRANGEBYLEX", 4, KeySpec.ONE);
+    static final CommandSpec ZPOPMIN = ALL.take(
+                    "sortedset.zpopmin", "Removes and returns the members with the lowest scores.")
+            .redisOnly("ZPOPMIN", -2, KeySpec.ONE, FAST);
+    static final CommandSpec ZPOPMAX = ALL.take(
+                    "sortedset.zpopmax", "Removes and returns the members with the highest scores.")
+            .redisOnly("ZPOPMAX", -2, KeySpec.ONE, FAST);
+    static final CommandSpec ZMPOP = ALL.take(
+                    "sortedset.zmpop", "Removes and returns members of the first sorted set that exists.")
+            .redisOnly("ZMPOP", -4, KeySpec.NONE.counted(1));
+    static final CommandSpec BZPOPMIN = ALL.take(
+                    "sortedset.zbpopmin", "Waits for a member, and removes and returns the one with the lowest score.")
+            .redisOnly("BZPOPMIN", -3, KeySpec.ALL_BUT_LAST, BLOCKING, FAST);
+    static final CommandSpec BZPOPMAX = ALL.take(
+                    "sortedset.zbpopmax", "Waits for a member, and removes and returns the one with the highest score.")
+            .redisOnly("BZPOPMAX", -3, KeySpec.ALL_BUT_LAST, BLOCKING, FAST);
+    static final CommandSpec BZMPOP = ALL.take(
+                    "sortedset.zbmpop", "Waits for one of several sorted sets, and removes and returns members of it.")
+            .redisOnly("BZMPOP", -5, KeySpec.NONE.counted(2), BLOCKING);
+    static final CommandSpec ZUNION = ALL.read(
+                    "sortedset.zunion", "Returns the members that are in any of several keys.")
+            .redisOnly("ZUNION", -3, SOURCES);
+    static final CommandSpec ZINTER = ALL.read(
+                    "sortedset.zinter", "Returns the members that are in all of several keys.")
+            .redisOnly("ZINTER", -3, SOURCES);
+    static final CommandSpec ZDIFF = ALL.read(
+                    "sortedset.zdiff", "Returns the members that are only in the first of several keys.")
+            .redisOnly("ZDIFF", -3, SOURCES);
+    static final CommandSpec ZINTERCARD = ALL.read(
+                    "sortedset.zintercard", "Counts the members that are in all of several keys.")
+            .redisOnly("ZINTERCARD", -3, SOURCES);
+    static final CommandSpec ZUNIONSTORE = ALL.modify(
+                    "sortedset.zunionstore", "Stores the members that are in any of several keys.")
+            .redisOnly("ZUNIONSTORE", -4, STORED, DENYOOM);
+    static final CommandSpec ZINTERSTORE = ALL.modify(
+                    "sortedset.zinterstore", "Stores the members that are in all of several keys.")
+            .redisOnly("ZINTERSTORE", -4, STORED, DENYOOM);
+    static final CommandSpec ZDIFFSTORE = ALL.modify(
+                    "sortedset.zdiffstore", "Stores the members that are only in the first of several keys.")
+            .redisOnly("ZDIFFSTORE", -4, STORED, DENYOOM);
+    static final CommandSpec SORT = ALL.in(CommandFamily.KEY)
+            .take("key.sort", "Sorts a list, set or sorted set, and returns or stores the result.")
+            .redisOnly("SORT", -2, KeySpec.ONE.storing(2), DENYOOM)
+            .with(CommandTrait.DANGEROUS);
+    static final CommandSpec SORT_RO = ALL.in(CommandFamily.KEY)
+            .read("key.sort_ro", "Sorts a list, set or sorted set, and returns the result.")
+            .redisOnly("SORT_RO", -2, KeySpec.ONE)
+            .with(CommandTrait.DANGEROUS);
 
     private SortedSetDescriptors() {}
-
-    private static CommandSpec write(String verb, String summary) {
-        return CommandSpec.write(CommandFamily.SORTED_SET, "sortedset.z" + verb, summary)
-                .unnamed();
-    }
-
-    /** A write that also returns or copies what is stored. */
-    private static CommandSpec take(String verb, String summary) {
-        return write(verb, summary).needs(Permission.READ, Permission.WRITE);
-    }
-
-    private static CommandSpec read(String verb, String summary) {
-        return CommandSpec.read(CommandFamily.SORTED_SET, "sortedset.z" + verb, summary)
-                .unnamed();
-    }
 }

@@ -10,7 +10,7 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import java.nio.charset.StandardCharsets;
 
 /** Handles the commands that find related events in all rooms. Confined to one event loop. */
@@ -25,12 +25,13 @@ public final class EventCorrelationHandlers {
     }
 
     public void register(CommandRegistry registry) {
-        registry.add("stream.correlated", this::correlated).add("stream.descendants", this::descendants);
+        registry.add(StreamDescriptors.CORRELATED, this::correlated)
+                .add(StreamDescriptors.DESCENDANTS, this::descendants);
     }
 
     private void correlated(CommandCall call) {
         RequestParameters query = call.arguments();
-        String correlation = query.textOrNull(StreamFields.CORRELATION_ID);
+        String correlation = query.textOrNull(StreamDescriptors.CORRELATION_ID);
         if (correlation == null) {
             throw JsonObjectReader.invalid("'correlation_id' is missing");
         }
@@ -38,7 +39,7 @@ public final class EventCorrelationHandlers {
     }
 
     private void descendants(CommandCall call) {
-        call.name(0, id, StreamFields.ID.name());
+        call.name(0, id, StreamDescriptors.ID.name());
         String event = RoomIdentity.text(RoomIdentity.unescaped(id.toArray()));
         RoomIdentity.GlobalEventId place = RoomIdentity.GlobalEventId.parse(event);
         store.room.set(RoomIdentity.unescaped(place.room().getBytes(StandardCharsets.UTF_8)));

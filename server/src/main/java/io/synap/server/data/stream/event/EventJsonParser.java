@@ -10,7 +10,7 @@ import io.synap.server.core.tracing.Tracing;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ValueJson;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
 import java.util.Arrays;
@@ -64,9 +64,9 @@ public final class EventJsonParser {
     void add(JsonObjectReader event, boolean published, @Nullable String traceparent) {
         beginEvent(event);
         count = 0;
-        put(EventFields.EVENT, event, event.has(StreamFields.EVENT) ? "event" : "event_type");
+        put(EventFields.EVENT, event, event.has(StreamDescriptors.EVENT) ? "event" : "event_type");
         data(event);
-        put(EventFields.KEY, event, StreamFields.KEY.name());
+        put(EventFields.KEY, event, StreamDescriptors.KEY.name());
         headers(event, traceparent);
         metadata(event, published);
         others(event);
@@ -76,11 +76,11 @@ public final class EventJsonParser {
     }
 
     private void headers(JsonObjectReader event, @Nullable String traceparent) {
-        boolean own = event.has(StreamFields.HEADERS);
+        boolean own = event.has(StreamDescriptors.HEADERS);
         if (!own && traceparent == null) {
             return;
         }
-        JsonNode given = own ? event.any(StreamFields.HEADERS) : JsonNodeFactory.instance.objectNode();
+        JsonNode given = own ? event.any(StreamDescriptors.HEADERS) : JsonNodeFactory.instance.objectNode();
         if (!(given instanceof ObjectNode headers)) {
             throw JsonObjectReader.invalid("field 'headers' must be an object");
         }
@@ -91,7 +91,7 @@ public final class EventJsonParser {
     }
 
     private void beginEvent(JsonObjectReader event) {
-        String wanted = event.textOrNull(StreamFields.STREAM_ID);
+        String wanted = event.textOrNull(StreamDescriptors.STREAM_ID);
         if (wanted == null || wanted.equals("*")) {
             rooms.beginEvent();
             return;
@@ -120,8 +120,8 @@ public final class EventJsonParser {
     }
 
     private void data(JsonObjectReader event) {
-        String encoded = event.textOrNull(StreamFields.DATA_BASE64);
-        JsonNode data = event.find(StreamFields.DATA);
+        String encoded = event.textOrNull(StreamDescriptors.DATA_BASE64);
+        JsonNode data = event.find(StreamDescriptors.DATA);
         if (encoded != null && data != null) {
             throw JsonObjectReader.invalid("'data' and 'data_base64' exclude each other");
         }
@@ -138,7 +138,7 @@ public final class EventJsonParser {
     }
 
     private void metadata(JsonObjectReader event, boolean published) {
-        JsonObjectReader nested = event.object(StreamFields.METADATA);
+        JsonObjectReader nested = event.object(StreamDescriptors.METADATA);
         if (!published) {
             nested.only(METADATA_NAMES);
         }
@@ -157,7 +157,7 @@ public final class EventJsonParser {
     }
 
     private void others(JsonObjectReader event) {
-        JsonNode others = event.find(StreamFields.FIELDS);
+        JsonNode others = event.find(StreamDescriptors.FIELDS);
         if (others == null || others.isNull()) {
             return;
         }

@@ -6,7 +6,7 @@ import io.synap.engine.family.ValueSink;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +37,7 @@ public final class JsonEventAppender {
         store.commands().beginAppend(store.room, false);
         for (JsonNode event : events) {
             JsonObjectReader fields = JsonObjectReader.of(event);
-            fields.only(StreamFields.NEW_EVENT);
+            fields.only(StreamDescriptors.NEW_EVENT);
             input.add(fields, false, traceparent);
         }
         return append(events.size());

@@ -7,7 +7,7 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.EventCopyBuffer;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
@@ -51,7 +51,7 @@ public final class PartitionEventCodec {
         store.room.set(room);
         store.commands().beginAppend(store.room, false);
         for (JsonObjectReader event : events) {
-            input.add(published ? event : event.only(StreamFields.NEW_TOPIC_EVENT), published, traceparent);
+            input.add(published ? event : event.only(StreamDescriptors.NEW_TOPIC_EVENT), published, traceparent);
         }
         return store.commands().endAppend();
     }

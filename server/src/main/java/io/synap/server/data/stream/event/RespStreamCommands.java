@@ -8,6 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -41,13 +42,13 @@ public final class RespStreamCommands {
     }
 
     public void register(RespCommandTable table) {
-        table.add("XADD", this::add);
-        table.add("XLEN", this::length);
-        table.add("XRANGE", call -> range(call, false));
-        table.add("XREVRANGE", call -> range(call, true));
-        table.add("XDEL", this::remove);
-        table.add("XTRIM", this::trim);
-        table.add("XSETID", this::setId);
+        table.add(StreamDescriptors.PUBLISH, this::add);
+        table.add(StreamDescriptors.XLEN, this::length);
+        table.add(StreamDescriptors.XRANGE, call -> range(call, false));
+        table.add(StreamDescriptors.XREVRANGE, call -> range(call, true));
+        table.add(StreamDescriptors.XDEL, this::remove);
+        table.add(StreamDescriptors.XTRIM, this::trim);
+        table.add(StreamDescriptors.XSETID, this::setId);
     }
 
     private void add(RespCommandContext call) {

@@ -2,6 +2,7 @@ package io.synap.server.data.stream.event;
 
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -46,7 +47,7 @@ public final class RespXReadCommand {
     }
 
     public void register(RespCommandTable table) {
-        table.add("XREAD", this::read);
+        table.add(StreamDescriptors.XREAD, this::read);
     }
 
     private void read(RespCommandContext call) {

@@ -5,7 +5,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +21,11 @@ public final class RoomSettingsJson {
 
     public static Settings read(JsonObjectReader fields) {
         JsonObjectReader retention =
-                JsonObjectReader.of(fields.find(StreamFields.RETENTION)).only(RETENTION);
+                JsonObjectReader.of(fields.find(StreamDescriptors.RETENTION)).only(RETENTION);
         return new Settings(
-                bound(retention, StreamFields.RETENTION_COUNT.name()),
-                bound(retention, StreamFields.BYTES.name()),
-                bound(retention, StreamFields.AGE_MS.name()),
+                bound(retention, StreamDescriptors.RETENTION_COUNT.name()),
+                bound(retention, StreamDescriptors.BYTES.name()),
+                bound(retention, StreamDescriptors.AGE_MS.name()),
                 compacted(fields));
     }
 
@@ -42,7 +42,7 @@ public final class RoomSettingsJson {
     }
 
     public static @Nullable Boolean compacted(JsonObjectReader fields) {
-        String compaction = fields.textOrNull(StreamFields.COMPACTION);
+        String compaction = fields.textOrNull(StreamDescriptors.COMPACTION);
         return switch (compaction) {
             case null -> null;
             case "none" -> false;

@@ -14,7 +14,6 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamDescriptors;
-import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import java.util.List;
 
@@ -31,10 +30,10 @@ public final class StreamEventHandlers {
     }
 
     public void register(CommandRegistry registry) {
-        registry.add("stream.mpublish", this::publishSeveral)
-                .add("stream.read", this::read)
-                .add("stream.get", this::get)
-                .add("stream.xdel", this::remove)
+        registry.add(StreamDescriptors.MPUBLISH, this::publishSeveral)
+                .add(StreamDescriptors.READ, this::read)
+                .add(StreamDescriptors.GET, this::get)
+                .add(StreamDescriptors.XDEL, this::remove)
                 .add(StreamDescriptors.PUBLISH_ROUTE, this::publish);
     }
 
@@ -42,7 +41,7 @@ public final class StreamEventHandlers {
         JsonObjectReader fields = store.roomToPublish(call, given -> given.has("events"));
         ResultEncoder out = call.out();
         String room = RoomIdentity.text(store.room.toArray());
-        if (!fields.has(StreamFields.EVENTS)) {
+        if (!fields.has(StreamDescriptors.EVENTS)) {
             OperationOutcome outcome = publishing.one(fields, false, call.traceparent());
             out.beginObject();
             publishing.ids(out, new RoomIdentity(room, outcome.version()), outcome, 0);
@@ -58,7 +57,7 @@ public final class StreamEventHandlers {
 
     private void publishSeveral(CommandCall call, JsonObjectReader fields) {
         String room = RoomIdentity.text(store.room.toArray());
-        JsonNode events = fields.array(StreamFields.EVENTS, store.batchMax());
+        JsonNode events = fields.array(StreamDescriptors.EVENTS, store.batchMax());
         if (events.isEmpty()) {
             throw JsonObjectReader.invalid("field 'events' is empty");
         }
@@ -77,21 +76,21 @@ public final class StreamEventHandlers {
         var _ = store.roomToRead(call);
         RequestParameters query = call.arguments();
         int limit = store.limit(query);
-        String correlation = query.textOrNull(StreamFields.CORRELATION_ID);
+        String correlation = query.textOrNull(StreamDescriptors.CORRELATION_ID);
         if (correlation != null) {
             reject(query, "with correlation_id", "from", "wait_ms", "reverse");
-            causes.inRoom(call, correlation, query.textOrNull(StreamFields.EVENT_CURSOR), limit);
+            causes.inRoom(call, correlation, query.textOrNull(StreamDescriptors.EVENT_CURSOR), limit);
             return;
         }
         reject(query, "without correlation_id", "cursor");
-        boolean back = query.flag(StreamFields.REVERSE);
+        boolean back = query.flag(StreamDescriptors.REVERSE);
         long wait = StreamServiceAdapter.waitMillis(query);
         if (back && wait > 0) {
             throw JsonObjectReader.invalid("'reverse' and 'wait_ms' exclude each other");
         }
         new EventPageLongPoll(
                         store,
-                        EventPageStart.parse(query.textOrNull(StreamFields.FROM), back)
+                        EventPageStart.parse(query.textOrNull(StreamDescriptors.FROM), back)
                                 .by(store.access()),
                         back,
                         limit,
@@ -116,7 +115,7 @@ public final class StreamEventHandlers {
 
     private void get(CommandCall call) {
         var _ = store.roomToRead(call);
-        long offset = call.number(1, StreamFields.OFFSET.name());
+        long offset = call.number(1, StreamDescriptors.OFFSET.name());
         RoomIdentity label = store.readOne(offset);
         store.json().write(call.out(), label, store.batch(), 0, Data.NATURAL);
         store.batch().clear();
@@ -124,7 +123,7 @@ public final class StreamEventHandlers {
 
     private void remove(CommandCall call) {
         store.room(call);
-        long offset = call.number(1, StreamFields.OFFSET.name());
+        long offset = call.number(1, StreamDescriptors.OFFSET.name());
         store.requireLogCapacity(32);
         EventId id = store.with(room -> id(room, offset));
         OperationOutcome outcome = StreamServiceAdapter.checked(store.commands().remove(store.room, List.of(id)));

@@ -22,7 +22,7 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.stream.EventCopyBuffer;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.topic.TopicService;
@@ -90,14 +90,14 @@ public final class StreamServiceAdapter {
 
     /** Sets the room that a command names. */
     public void room(CommandCall call) {
-        call.key(room, StreamFields.ROOM.name(), "name", StreamFields.KEY.name());
+        call.key(room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
         check();
         call.setMetricSubject(room);
     }
 
     /** As {@link #room(CommandCall)}, for a command that a subscribe hook can allow. */
     public NamespaceAuthorizer.NamespacePolicy roomToRead(CommandCall call) {
-        call.name(0, room, StreamFields.ROOM.name(), "name", StreamFields.KEY.name());
+        call.name(0, room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
         check();
         NamespaceAuthorizer.NamespacePolicy terms = call.authorizer().read(call, room);
         call.setMetricSubject(room);
@@ -106,7 +106,7 @@ public final class StreamServiceAdapter {
 
     /** As {@link #room(CommandCall)}; returns the payload, see {@link NamespaceAuthorizer#publish}. */
     public JsonObjectReader roomToPublish(CommandCall call, Predicate<JsonObjectReader> isBatch) {
-        call.name(0, room, StreamFields.ROOM.name(), "name", StreamFields.KEY.name());
+        call.name(0, room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
         check();
         JsonObjectReader payload = call.authorizer().publish(call, room, isBatch);
         call.setMetricSubject(room);

@@ -13,8 +13,8 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.ConsumerGroupFields;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.SharedGroupDescriptors;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
 import java.nio.charset.StandardCharsets;
@@ -37,10 +37,10 @@ public final class ConsumerGroupAdminHandlers {
     }
 
     public void register(CommandRegistry registry) {
-        registry.add("stream.groups", this::list)
-                .add("stream.group_create", this::put)
-                .add("stream.group", this::get)
-                .add("stream.group_delete", this::delete);
+        registry.add(SharedGroupDescriptors.GROUPS, this::list)
+                .add(SharedGroupDescriptors.GROUP_CREATE, this::put)
+                .add(SharedGroupDescriptors.GROUP_COMMAND, this::get)
+                .add(SharedGroupDescriptors.GROUP_DELETE, this::delete);
     }
 
     private void list(CommandCall call) {
@@ -82,7 +82,7 @@ public final class ConsumerGroupAdminHandlers {
     private void put(CommandCall call) {
         store.names(call);
         JsonObjectReader fields = call.payload();
-        String type = fields.textOrNull(ConsumerGroupFields.TYPE);
+        String type = fields.textOrNull(SharedGroupDescriptors.TYPE);
         if (type != null && !type.equals(SharedGroupSnapshot.SHARED) && !type.equals(EXCLUSIVE)) {
             throw JsonObjectReader.invalid("'type' must be shared or exclusive");
         }
@@ -98,9 +98,9 @@ public final class ConsumerGroupAdminHandlers {
             exclusive(call).put(call, store.room(), store.group);
             return;
         }
-        if (fields.has(ConsumerGroupFields.STRATEGY)
-                || fields.has(ConsumerGroupFields.SESSION_TIMEOUT_MS)
-                || fields.has(ConsumerGroupFields.SESSION_TIMEOUT_SECS)) {
+        if (fields.has(SharedGroupDescriptors.STRATEGY)
+                || fields.has(SharedGroupDescriptors.SESSION_TIMEOUT_MS)
+                || fields.has(SharedGroupDescriptors.SESSION_TIMEOUT_SECS)) {
             throw JsonObjectReader.invalid("'strategy' and 'session_timeout_ms' go with the type exclusive");
         }
         store.requireLogCapacity(128);
@@ -114,7 +114,7 @@ public final class ConsumerGroupAdminHandlers {
     }
 
     private void configure(JsonObjectReader fields) {
-        if (fields.has(StreamFields.FROM)) {
+        if (fields.has(StreamDescriptors.FROM)) {
             throw JsonObjectReader.invalid("'from' is for a new group");
         }
         Config config = SharedGroupSettingsJson.read(fields, store.with(SharedConsumerGroup::config));
@@ -125,7 +125,7 @@ public final class ConsumerGroupAdminHandlers {
         Config usual =
                 SharedGroupSettingsJson.defaults(store.commands().limits().pendingMax());
         Config config = SharedGroupSettingsJson.read(fields, usual);
-        Start start = start(fields.textOrNull(StreamFields.FROM));
+        Start start = start(fields.textOrNull(StreamDescriptors.FROM));
         SharedGroupServiceAdapter.checked(store.commands().create(store.room(), store.group, config, start, -1, false));
     }
 

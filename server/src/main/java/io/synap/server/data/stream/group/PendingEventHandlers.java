@@ -21,9 +21,9 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.completion.RedriveStartListener;
-import io.synap.server.data.stream.ConsumerGroupFields;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamDeadLetterService;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,13 +45,13 @@ public final class PendingEventHandlers {
     }
 
     public void register(CommandRegistry registry) {
-        registry.add("stream.pending", call -> list(call, false))
-                .add("stream.dead", call -> list(call, true))
-                .add("stream.deadget", this::deadLetter)
-                .add("stream.redrive", this::redrive)
-                .add("stream.redrive_state", this::redriveState)
-                .add("stream.redrive_stop", this::stopRedrive)
-                .add("stream.purge", this::purge);
+        registry.add(SharedGroupDescriptors.PENDING_COMMAND, call -> list(call, false))
+                .add(SharedGroupDescriptors.DEAD, call -> list(call, true))
+                .add(SharedGroupDescriptors.DEADGET, this::deadLetter)
+                .add(SharedGroupDescriptors.REDRIVE, this::redrive)
+                .add(SharedGroupDescriptors.REDRIVE_STATE, this::redriveState)
+                .add(SharedGroupDescriptors.REDRIVE_STOP, this::stopRedrive)
+                .add(SharedGroupDescriptors.PURGE, this::purge);
     }
 
     private void list(CommandCall call, boolean dead) {
@@ -115,7 +115,7 @@ public final class PendingEventHandlers {
 
     private void deadLetter(CommandCall call) {
         store.shared(call);
-        long offset = call.number(2, StreamFields.OFFSET.name());
+        long offset = call.number(2, StreamDescriptors.OFFSET.name());
         PendingEventSnapshot found = store.with(group -> {
             long pending = group.dead(offset);
             return pending == 0 ? null : snapshot(group, pending);
@@ -129,7 +129,7 @@ public final class PendingEventHandlers {
     private void redrive(CommandCall call) {
         store.shared(call);
         JsonObjectReader fields = call.payload();
-        if (fields.has(ConsumerGroupFields.OFFSETS)) {
+        if (fields.has(SharedGroupDescriptors.OFFSETS)) {
             List<Long> offsets = offsets(fields);
             store.requireLogCapacity(16L * offsets.size());
             List<String> names = offsets.stream().map(String::valueOf).toList();
@@ -139,7 +139,7 @@ public final class PendingEventHandlers {
                     call.out(), "offset", names, SharedGroupServiceAdapter.checked(outcome));
             return;
         }
-        if (fields.flag(ConsumerGroupFields.RESUME)) {
+        if (fields.flag(SharedGroupDescriptors.RESUME)) {
             control(RedriveAction.RESUME);
             writeState(call.out());
             return;
@@ -164,7 +164,7 @@ public final class PendingEventHandlers {
 
     private List<Long> offsets(JsonObjectReader fields) {
         List<Long> offsets = new ArrayList<>();
-        for (JsonNode each : fields.array(ConsumerGroupFields.OFFSETS, store.rooms.batchMax())) {
+        for (JsonNode each : fields.array(SharedGroupDescriptors.OFFSETS, store.rooms.batchMax())) {
             if (!each.isIntegralNumber() || !each.canConvertToLong()) {
                 throw JsonObjectReader.invalid("field 'offsets' must hold integers");
             }
@@ -222,7 +222,7 @@ public final class PendingEventHandlers {
         JsonObjectReader fields = call.payload();
         store.requireLogCapacity(1024);
         Selection selection =
-                fields.has(ConsumerGroupFields.OFFSETS) ? new Selection.Offsets(offsets(fields)) : matching(fields);
+                fields.has(SharedGroupDescriptors.OFFSETS) ? new Selection.Offsets(offsets(fields)) : matching(fields);
         OperationOutcome outcome =
                 SharedGroupServiceAdapter.checked(deadLetters.purge(store.room(), store.group, selection));
         call.out().beginObject().name("purged").number(outcome.number()).endObject();

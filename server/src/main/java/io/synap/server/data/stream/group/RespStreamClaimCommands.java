@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.SharedGroupDeliveryService.Claim;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RespStreamCommands;
 import io.synap.server.data.stream.event.RespStreamEntryWriter;
@@ -33,8 +34,8 @@ final class RespStreamClaimCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("XCLAIM", this::claim);
-        table.add("XAUTOCLAIM", this::autoClaim);
+        table.add(SharedGroupDescriptors.XCLAIM, this::claim);
+        table.add(SharedGroupDescriptors.XAUTOCLAIM, this::autoClaim);
     }
 
     private void claim(RespCommandContext call) {

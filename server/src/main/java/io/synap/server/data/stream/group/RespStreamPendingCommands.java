@@ -8,6 +8,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RespStreamCommands;
 import io.synap.server.data.stream.event.RespStreamEntryWriter;
@@ -45,8 +46,8 @@ final class RespStreamPendingCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("XACK", this::acknowledge);
-        table.add("XPENDING", this::pending);
+        table.add(SharedGroupDescriptors.ACK, this::acknowledge);
+        table.add(SharedGroupDescriptors.PENDING_COMMAND, this::pending);
     }
 
     private void acknowledge(RespCommandContext call) {

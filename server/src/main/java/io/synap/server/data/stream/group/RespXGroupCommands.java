@@ -4,6 +4,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.SharedGroupService;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -35,7 +36,7 @@ final class RespXGroupCommands {
         group.add("DESTROY", 4, "Delete a group: <key> <group>.", this::destroy);
         group.add("CREATECONSUMER", 5, "Create a consumer: <key> <group> <consumer>.", this::createConsumer);
         group.add("DELCONSUMER", 5, "Delete a consumer: <key> <group> <consumer>.", this::deleteConsumer);
-        table.add("XGROUP", group);
+        table.add(SharedGroupDescriptors.XGROUP, group);
     }
 
     private void readOptions(RespCommandContext call, boolean creating) {

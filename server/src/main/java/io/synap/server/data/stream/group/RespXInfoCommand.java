@@ -8,6 +8,7 @@ import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.RespStreamEntryWriter;
 import io.synap.server.data.stream.event.RespStreamReader;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -33,7 +34,7 @@ final class RespXInfoCommand {
         info.add("STREAM", -3, "Describe a room: <key> [FULL [COUNT n]].", this::stream);
         info.add("GROUPS", 3, "List the groups of a room: <key>.", this::groups);
         info.add("CONSUMERS", 4, "List the consumers of a group: <key> <group>.", this::consumers);
-        table.add("XINFO", info);
+        table.add(StreamDescriptors.XINFO, info);
     }
 
     /** Opens a room that exists. The caller must close the reader. */

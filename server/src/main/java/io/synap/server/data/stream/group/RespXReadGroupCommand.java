@@ -7,6 +7,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RespStreamCommands;
 import io.synap.server.data.stream.event.RespStreamEntryWriter;
@@ -70,7 +71,7 @@ final class RespXReadGroupCommand {
     }
 
     void register(RespCommandTable table) {
-        table.add("XREADGROUP", this::read);
+        table.add(SharedGroupDescriptors.XREADGROUP, this::read);
     }
 
     private void read(RespCommandContext call) {

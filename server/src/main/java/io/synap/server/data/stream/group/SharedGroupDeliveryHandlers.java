@@ -12,8 +12,8 @@ import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.ConsumerGroupFields;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.server.data.stream.event.StreamServiceAdapter;
@@ -39,11 +39,11 @@ public final class SharedGroupDeliveryHandlers {
     }
 
     public void register(CommandRegistry registry) {
-        registry.add("stream.receive", this::receive)
-                .add("stream.ack", this::ack)
-                .add("stream.nack", this::nack)
-                .add("stream.reject", this::reject)
-                .add("stream.extend", this::extend);
+        registry.add(SharedGroupDescriptors.RECEIVE, this::receive)
+                .add(SharedGroupDescriptors.ACK, this::ack)
+                .add(SharedGroupDescriptors.NACK, this::nack)
+                .add(SharedGroupDescriptors.REJECT, this::reject)
+                .add(SharedGroupDescriptors.EXTEND, this::extend);
     }
 
     private void receive(CommandCall call) {
@@ -52,7 +52,7 @@ public final class SharedGroupDeliveryHandlers {
         int most = Math.min(
                 store.rooms.limit(fields, LIMIT_DEFAULT),
                 store.commands().limits().countMax());
-        long lease = fields.integer(ConsumerGroupFields.LEASE_MS, 0);
+        long lease = fields.integer(SharedGroupDescriptors.LEASE_MS, 0);
         boolean noAck = fields.flag(DeliveryFields.NO_ACK);
         String consumer = fields.text(DeliveryFields.CONSUMER);
         byte[] room = store.room().toArray();
@@ -105,7 +105,7 @@ public final class SharedGroupDeliveryHandlers {
 
     private void nack(CommandCall call) {
         JsonObjectReader fields = call.payload();
-        long delay = fields.integer(ConsumerGroupFields.DELAY_MS, 0);
+        long delay = fields.integer(SharedGroupDescriptors.DELAY_MS, 0);
         boolean backoff = fields.flag(DeliveryFields.BACKOFF);
         boolean release = fields.flag(DeliveryFields.RELEASE);
         if (delay < 0 || (delay > 0 ? 1 : 0) + (backoff ? 1 : 0) + (release ? 1 : 0) > 1) {
@@ -134,7 +134,7 @@ public final class SharedGroupDeliveryHandlers {
 
     private void extend(CommandCall call) {
         store.shared(call);
-        long lease = call.payload().integer(ConsumerGroupFields.EXTEND_LEASE_MS);
+        long lease = call.payload().integer(SharedGroupDescriptors.EXTEND_LEASE_MS);
         if (lease < 1) {
             throw JsonObjectReader.invalid("field 'lease_ms' must be at least 1");
         }

@@ -8,7 +8,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.stream.ConsumerGroupFields;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.SharedGroupService;
 import io.synap.server.data.stream.event.StreamServiceAdapter;
 import java.util.function.Function;
@@ -80,7 +80,7 @@ public final class SharedGroupServiceAdapter {
     /** Sets the room and the group that a command names. */
     void names(CommandCall call) {
         rooms.room(call);
-        call.name(1, group, ConsumerGroupFields.GROUP.name());
+        call.name(1, group, SharedGroupDescriptors.GROUP.name());
         checkName();
     }
 

@@ -4,7 +4,7 @@ import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.ConsumerGroupFields;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 
 /**
  * A shared group's settings as JSON: {@code {lease_ms, max_deliveries, backoff_min_ms, backoff_max_ms,
@@ -24,15 +24,15 @@ final class SharedGroupSettingsJson {
     /** Returns the settings with those changes that the fields contain. */
     static Config read(JsonObjectReader fields, Config before) {
         Config config = new Config(
-                millis(fields, ConsumerGroupFields.LEASE_MS.name(), before.leaseMillis()),
-                count(fields, ConsumerGroupFields.MAX_DELIVERIES.name(), before.deliveriesMax()),
-                millis(fields, ConsumerGroupFields.BACKOFF_MIN_MS.name(), before.backoffMinMillis()),
-                millis(fields, ConsumerGroupFields.BACKOFF_MAX_MS.name(), before.backoffMaxMillis()),
-                fields.has(ConsumerGroupFields.PROTECTS_EVENTS)
-                        ? fields.flag(ConsumerGroupFields.PROTECTS_EVENTS)
+                millis(fields, SharedGroupDescriptors.LEASE_MS.name(), before.leaseMillis()),
+                count(fields, SharedGroupDescriptors.MAX_DELIVERIES.name(), before.deliveriesMax()),
+                millis(fields, SharedGroupDescriptors.BACKOFF_MIN_MS.name(), before.backoffMinMillis()),
+                millis(fields, SharedGroupDescriptors.BACKOFF_MAX_MS.name(), before.backoffMaxMillis()),
+                fields.has(SharedGroupDescriptors.PROTECTS_EVENTS)
+                        ? fields.flag(SharedGroupDescriptors.PROTECTS_EVENTS)
                         : before.protectsEvents(),
                 count(fields, DeliveryFields.DEAD_LETTERS_MAX.name(), before.deadLettersMax()),
-                count(fields, ConsumerGroupFields.PENDING_MAX.name(), before.pendingMax()));
+                count(fields, SharedGroupDescriptors.PENDING_MAX.name(), before.pendingMax()));
         if (config.backoffMinMillis() > config.backoffMaxMillis()) {
             throw JsonObjectReader.invalid("'backoff_min_ms' exceeds 'backoff_max_ms'");
         }

@@ -10,7 +10,7 @@ import io.synap.server.core.dispatch.UnsubscribeHandlers;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.RoomSubscriberCounts;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.EventPageLongPoll;
 import io.synap.server.data.stream.event.EventPageStart;
@@ -41,15 +41,15 @@ final class CompatStreamHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("stream.create", call -> create(call, Mode.CREATE))
-                .add("stream.get_or_create", call -> create(call, Mode.EITHER))
-                .add("stream.publish", this::publish)
-                .add("stream.consume", this::consume)
-                .add("stream.stats", this::stats)
-                .add("stream.list", this::list)
-                .add("stream.delete", this::delete)
-                .add("stream.subscribe", call -> call.live().subscribe(call, source.natural()))
-                .add("stream.unsubscribe", UnsubscribeHandlers::leave);
+        registry.add(StreamDescriptors.CREATE_COMMAND, call -> create(call, Mode.CREATE))
+                .add(StreamDescriptors.GET_OR_CREATE, call -> create(call, Mode.EITHER))
+                .add(StreamDescriptors.PUBLISH, this::publish)
+                .add(StreamDescriptors.CONSUME, this::consume)
+                .add(StreamDescriptors.STATS, this::stats)
+                .add(StreamDescriptors.LIST, this::list)
+                .add(StreamDescriptors.DELETE, this::delete)
+                .add(StreamDescriptors.SUBSCRIBE, call -> call.live().subscribe(call, source.natural()))
+                .add(StreamDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::leave);
     }
 
     private void create(CommandCall call, Mode mode) {
@@ -82,7 +82,7 @@ final class CompatStreamHandlers {
         var _ = store.roomToRead(call);
         RequestParameters arguments = call.arguments();
         int limit = store.limit(arguments);
-        long from = arguments.integer(StreamFields.FROM_OFFSET, 0);
+        long from = arguments.integer(StreamDescriptors.FROM_OFFSET, 0);
         long wait = arguments.integer(CommonFields.WAIT_MS, 0);
         new EventPageLongPoll(
                         store,

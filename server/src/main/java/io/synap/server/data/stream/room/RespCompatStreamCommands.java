@@ -14,6 +14,7 @@ import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
@@ -47,18 +48,18 @@ final class RespCompatStreamCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("SCREATE", call -> {
+        table.add(StreamDescriptors.CREATE_COMMAND, call -> {
             if (!call.rejected(create(call, Mode.CREATE))) {
                 call.reply().ok();
             }
         });
-        table.add("SGETORCREATE", call -> {
+        table.add(StreamDescriptors.GET_OR_CREATE, call -> {
             OperationOutcome outcome = create(call, Mode.EITHER);
             if (!call.rejected(outcome)) {
                 call.reply().simple(outcome.number() == 1 ? "CREATED" : "EXISTS");
             }
         });
-        table.add("SREAD", this::read);
+        table.add(StreamDescriptors.CONSUME, this::read);
     }
 
     private OperationOutcome create(RespCommandContext call, Mode mode) {

@@ -11,7 +11,6 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamDescriptors;
-import io.synap.server.data.stream.StreamFields;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RoomSettingsJson;
 import io.synap.server.data.stream.event.StreamServiceAdapter;
@@ -25,9 +24,9 @@ final class RoomAdminHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("stream.rooms", this::list)
-                .add("stream.info", this::get)
-                .add("stream.xtrim", this::trim)
+        registry.add(StreamDescriptors.ROOMS, this::list)
+                .add(StreamDescriptors.INFO, this::get)
+                .add(StreamDescriptors.XTRIM, this::trim)
                 .add(StreamDescriptors.CONFIGURE_ROUTE, this::configure);
     }
 
@@ -63,8 +62,8 @@ final class RoomAdminHandlers {
     private void trim(CommandCall call) {
         store.room(call);
         JsonObjectReader fields = call.payload();
-        long limit = fields.integer(StreamFields.TRIM_LIMIT, 0);
-        boolean approximate = fields.flag(StreamFields.APPROXIMATE);
+        long limit = fields.integer(StreamDescriptors.TRIM_LIMIT, 0);
+        boolean approximate = fields.flag(StreamDescriptors.APPROXIMATE);
         Trim trim = bound(fields, approximate, limit);
         long removed = store.trim(trim);
         call.out().beginObject().name("removed").number(removed).endObject();

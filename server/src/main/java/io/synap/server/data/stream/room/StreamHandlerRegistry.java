@@ -30,6 +30,7 @@ import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.stream.subscription.RoomSubscriptionSource;
 import io.synap.server.data.stream.subscription.SubscriptionStartPosition;
 import io.synap.server.data.stream.subscription.TopicSubscriptionSource;
+import io.synap.server.data.topic.TopicDescriptors;
 import io.synap.server.data.topic.TopicService;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -71,8 +72,8 @@ public final class StreamHandlerRegistry {
         RoomAdminHandlers rooms = new RoomAdminHandlers(store);
         StreamEventHandlers events = new StreamEventHandlers(store, publishing, causes);
         TopicSubscriptionSource partitions = new TopicSubscriptionSource(source, topics);
-        registry.add("topic.subscribe", call -> call.live().subscribe(call, partitions))
-                .add("topic.unsubscribe", UnsubscribeHandlers::leave);
+        registry.add(TopicDescriptors.TOPIC_SUBSCRIBE, call -> call.live().subscribe(call, partitions))
+                .add(TopicDescriptors.TOPIC_UNSUBSCRIBE, UnsubscribeHandlers::leave);
         new CompatStreamHandlers(store, publishing, source, live.audience()).register(registry);
         rooms.register(registry);
         events.register(registry);

@@ -16,7 +16,7 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.presence.PresenceFanOutRegistry;
 import io.synap.server.data.presence.PresenceJoinRequest;
 import io.synap.server.data.presence.PresenceSubscription;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
@@ -57,28 +57,29 @@ public final class RoomSubscriptionSource {
     public List<SubscriptionRoute> paths() {
         return List.of(
                 SubscriptionRoute.webSocket(
-                        "stream.subscribe",
+                        StreamDescriptors.SUBSCRIBE,
                         "/ws/streams/{room}",
-                        StreamFields.ROOM_QUERY,
+                        StreamDescriptors.ROOM_QUERY,
                         "The events of a room as they arrive.",
                         natural()),
                 SubscriptionRoute.webSocket(
-                                "stream.subscribe",
+                                StreamDescriptors.SUBSCRIBE,
                                 "",
                                 FieldSchema.NONE,
                                 "The events of a room, in the form of the published protocol.",
                                 compat())
-                        .published("/stream/{room}/ws/{subscriber}", FieldSchema.optional(StreamFields.FROM_OFFSET)),
+                        .published(
+                                "/stream/{room}/ws/{subscriber}", FieldSchema.optional(StreamDescriptors.FROM_OFFSET)),
                 SubscriptionRoute.events(
-                        "stream.subscribe",
+                        StreamDescriptors.SUBSCRIBE,
                         "/api/v1/streams/{room}/events",
-                        StreamFields.ROOM_QUERY,
+                        StreamDescriptors.ROOM_QUERY,
                         "The events of a room as they arrive.",
                         natural()),
                 SubscriptionRoute.events(
-                        "stream.subscribe",
+                        StreamDescriptors.SUBSCRIBE,
                         "/api/v1/streams/{room}/events/live",
-                        StreamFields.ROOM_QUERY,
+                        StreamDescriptors.ROOM_QUERY,
                         "The events of a room as they arrive.",
                         natural()));
     }
@@ -87,10 +88,10 @@ public final class RoomSubscriptionSource {
         NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
         RequestParameters given = call.arguments();
         SubscriptionStartPosition start =
-                start(terms, SubscriptionStartPosition.read(given, StreamFields.FROM.name(), store.access()));
+                start(terms, SubscriptionStartPosition.read(given, StreamDescriptors.FROM.name(), store.access()));
         PresenceOptions attendance = presenceOptions(call, PresenceJoinRequest.find(call), terms);
         Bytes name = Bytes.of(store.room.toArray());
-        if (given.flag(StreamFields.CREATE) && !store.exists()) {
+        if (given.flag(StreamDescriptors.CREATE) && !store.exists()) {
             call.allowed().requireToo(Permission.CONFIGURE, store.room);
             var _ = store.configure(Mode.EITHER, live.newRooms().apply(name));
         }
@@ -117,10 +118,10 @@ public final class RoomSubscriptionSource {
 
     private LiveSubscription openCompat(CommandCall call, SubscriptionSink sink) {
         NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
-        call.name(1, subscriber, "subscriber_id", StreamFields.SUBSCRIBER.name());
+        call.name(1, subscriber, "subscriber_id", StreamDescriptors.SUBSCRIBER.name());
         RequestParameters given = call.arguments();
-        EventPageStart first = given.has(StreamFields.FROM_OFFSET)
-                ? new EventPageStart.Offset(given.integer(StreamFields.FROM_OFFSET))
+        EventPageStart first = given.has(StreamDescriptors.FROM_OFFSET)
+                ? new EventPageStart.Offset(given.integer(StreamDescriptors.FROM_OFFSET))
                 : EventPageStart.FIRST;
         return open(
                 Bytes.of(store.room.toArray()),
@@ -133,7 +134,7 @@ public final class RoomSubscriptionSource {
 
     public SubscriptionStartPosition.ResolvedStart resolveStart(String room, RequestParameters arguments) {
         SubscriptionStartPosition start =
-                SubscriptionStartPosition.read(arguments, StreamFields.FROM.name(), store.access());
+                SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), store.access());
         store.room.set(room);
         return store.with(start::in);
     }
@@ -141,7 +142,7 @@ public final class RoomSubscriptionSource {
     public LiveSubscription openPart(String room, RequestParameters arguments, SubscriptionSink sink) {
         return openPart(
                 Bytes.utf8(room),
-                SubscriptionStartPosition.read(arguments, StreamFields.FROM.name(), store.access()),
+                SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), store.access()),
                 sink);
     }
 

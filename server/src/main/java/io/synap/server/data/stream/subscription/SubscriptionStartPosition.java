@@ -4,7 +4,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
 import org.jspecify.annotations.Nullable;
@@ -28,17 +28,17 @@ public record SubscriptionStartPosition(
      * @param access converts wall clock times
      */
     static SubscriptionStartPosition read(RequestParameters arguments, String from, ShardAccessor access) {
-        String cursor = text(arguments, StreamFields.EVENT_CURSOR.name());
+        String cursor = text(arguments, StreamDescriptors.EVENT_CURSOR.name());
         if (cursor != null) {
             return new SubscriptionStartPosition(RoomCursor.parse(cursor), null);
         }
-        if (arguments.has(StreamFields.EPOCH)) {
+        if (arguments.has(StreamDescriptors.EPOCH)) {
             return new SubscriptionStartPosition(
-                    RoomCursor.parse(
-                            arguments.integer(StreamFields.EPOCH) + "-" + arguments.integer(StreamFields.OFFSET)),
+                    RoomCursor.parse(arguments.integer(StreamDescriptors.EPOCH) + "-"
+                            + arguments.integer(StreamDescriptors.OFFSET)),
                     null);
         }
-        String time = text(arguments, StreamFields.TIME.name());
+        String time = text(arguments, StreamDescriptors.TIME.name());
         if (time != null) {
             return new SubscriptionStartPosition(null, time(time).by(access));
         }

@@ -14,9 +14,9 @@ import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.RoomIdentity;
-import io.synap.server.data.topic.TopicFields;
+import io.synap.server.data.topic.TopicDescriptors;
 import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,13 +36,13 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
 
     @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
-        call.key(name, TopicFields.TOPIC.name());
+        call.key(name, TopicDescriptors.TOPIC.name());
         call.setMetricSubject(name);
         TopicState topic = topics.topic(Bytes.of(name.toArray()));
         JsonObjectReader arguments = call.payload();
         JsonObjectReader cursors = JsonObjectReader.of(arguments.find("cursors"));
         SubscriptionStartPosition start =
-                SubscriptionStartPosition.read(arguments, StreamFields.FROM.name(), topics.access());
+                SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), topics.access());
         PartitionSubscription all =
                 new PartitionSubscription(RoomIdentity.text(topic.name().toArray()), sink);
         boolean open = false;

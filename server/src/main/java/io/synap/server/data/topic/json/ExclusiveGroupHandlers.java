@@ -15,12 +15,11 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.ConsumerGroupFields;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.SharedGroupDescriptors;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.topic.ExclusiveGroupService;
 import io.synap.server.data.topic.PartitionState;
 import io.synap.server.data.topic.TopicDescriptors;
-import io.synap.server.data.topic.TopicFields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -44,18 +43,18 @@ final class ExclusiveGroupHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("group.create", this::create)
-                .add("group.delete", this::delete)
-                .add("group.list", this::list)
-                .add("group.stats", this::stats)
-                .add("group.join", this::join)
-                .add("group.leave", this::leave)
-                .add("group.heartbeat", this::heartbeat)
-                .add("group.assignment", this::assignment)
-                .add("group.commit", this::commit)
-                .add("group.offset", this::offset)
-                .add("group.offsets", this::offsets)
-                .add("group.reset", this::reset)
+        registry.add(TopicDescriptors.GROUP_CREATE, this::create)
+                .add(TopicDescriptors.GROUP_DELETE, this::delete)
+                .add(TopicDescriptors.GROUP_LIST, this::list)
+                .add(TopicDescriptors.GROUP_STATS, this::stats)
+                .add(TopicDescriptors.GROUP_JOIN, this::join)
+                .add(TopicDescriptors.GROUP_LEAVE, this::leave)
+                .add(TopicDescriptors.GROUP_HEARTBEAT, this::heartbeat)
+                .add(TopicDescriptors.GROUP_ASSIGNMENT, this::assignment)
+                .add(TopicDescriptors.GROUP_COMMIT, this::commit)
+                .add(TopicDescriptors.GROUP_OFFSET, this::offset)
+                .add(TopicDescriptors.GROUP_OFFSETS, this::offsets)
+                .add(TopicDescriptors.GROUP_RESET, this::reset)
                 .add(TopicDescriptors.GROUPS_ROUTE, this::page);
     }
 
@@ -76,14 +75,14 @@ final class ExclusiveGroupHandlers {
     private void create(CommandCall call) {
         Bytes group = store.group(call);
         JsonObjectReader fields = call.payload();
-        boolean ofRoom = fields.has(StreamFields.ROOM);
-        if (ofRoom == fields.has(TopicFields.TOPIC)) {
+        boolean ofRoom = fields.has(StreamDescriptors.ROOM);
+        if (ofRoom == fields.has(TopicDescriptors.TOPIC)) {
             throw JsonObjectReader.invalid("a group reads either a 'topic' or a 'room'");
         }
         Bytes source = Bytes.utf8(fields.text(ofRoom ? "room" : "topic"));
         store.require(call, source);
         Strategy strategy = strategy(fields);
-        int partitions = TopicArgumentReader.count(fields, ConsumerGroupFields.PARTITION_COUNT.name(), 0);
+        int partitions = TopicArgumentReader.count(fields, SharedGroupDescriptors.PARTITION_COUNT.name(), 0);
         long session = sessionMillis(fields);
         store.ensureLogCapacity(0);
         groups.create(group, ofRoom ? Source.ROOM : Source.TOPIC, source, partitions, strategy, session);
@@ -103,7 +102,7 @@ final class ExclusiveGroupHandlers {
 
     /** The strategy by which a new group assigns partitions. */
     static Strategy strategy(JsonObjectReader fields) {
-        return switch (fields.textOrNull(ConsumerGroupFields.STRATEGY)) {
+        return switch (fields.textOrNull(SharedGroupDescriptors.STRATEGY)) {
             case null -> Strategy.ROUND_ROBIN;
             case "round_robin" -> Strategy.ROUND_ROBIN;
             case "range" -> Strategy.RANGE;
@@ -162,11 +161,11 @@ final class ExclusiveGroupHandlers {
     private void join(CommandCall call) {
         Bytes group = group(call);
         JsonObjectReader fields = call.payload();
-        String wanted = fields.textOrNull(ConsumerGroupFields.MEMBER_ID);
+        String wanted = fields.textOrNull(SharedGroupDescriptors.MEMBER_ID);
         Bytes member = Bytes.utf8(wanted == null ? newMember() : wanted);
         long session = TopicArgumentReader.millis(fields, "session_timeout", 0);
-        long generation = fields.integer(StreamFields.GENERATION, TopicOperation.Join.NO_RELEASE);
-        if (generation < 0 && fields.has(StreamFields.GENERATION)) {
+        long generation = fields.integer(StreamDescriptors.GENERATION, TopicOperation.Join.NO_RELEASE);
+        if (generation < 0 && fields.has(StreamDescriptors.GENERATION)) {
             throw JsonObjectReader.invalid("'generation' must be 0 or more");
         }
         store.ensureLogCapacity(0);
@@ -204,7 +203,7 @@ final class ExclusiveGroupHandlers {
         Bytes group = group(call);
         Bytes member = store.member(call);
         JsonObjectReader fields = call.payload();
-        long known = fields.integer(StreamFields.GENERATION, -1);
+        long known = fields.integer(StreamDescriptors.GENERATION, -1);
         store.ensureLogCapacity(0);
         long generation = groups.heartbeat(group, member);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
@@ -218,8 +217,8 @@ final class ExclusiveGroupHandlers {
     private void commit(CommandCall call) {
         Bytes group = group(call);
         JsonObjectReader fields = call.payload();
-        String member = fields.textOrNull(ConsumerGroupFields.MEMBER_ID);
-        if ((member == null) != !fields.has(StreamFields.GENERATION)) {
+        String member = fields.textOrNull(SharedGroupDescriptors.MEMBER_ID);
+        if ((member == null) != !fields.has(StreamDescriptors.GENERATION)) {
             throw JsonObjectReader.invalid("a member commits with 'member_id' and 'generation'");
         }
         if (member != null && member.isEmpty()) {
@@ -230,10 +229,10 @@ final class ExclusiveGroupHandlers {
         long generation = groups.commit(
                 group,
                 member == null ? Bytes.EMPTY : Bytes.utf8(member),
-                fields.integer(StreamFields.GENERATION, 0),
+                fields.integer(StreamDescriptors.GENERATION, 0),
                 offsets);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
-        if (fields.has(TopicFields.COMMIT_OFFSETS)) {
+        if (fields.has(TopicDescriptors.COMMIT_OFFSETS)) {
             ExclusiveGroupJsonWriter.offsets(out, offsets);
         } else {
             out.name("partition_id").number(offsets.getFirst().partition());
@@ -275,7 +274,7 @@ final class ExclusiveGroupHandlers {
         Bytes name = group(call);
         JsonObjectReader fields = call.payload();
         List<PartitionOffset> offsets =
-                fields.has(TopicFields.TO) ? offsets(groups.get(name), fields) : store.offsets(fields);
+                fields.has(TopicDescriptors.TO) ? offsets(groups.get(name), fields) : store.offsets(fields);
         store.ensureLogCapacity(offsets.size());
         long generation = groups.reset(name, offsets);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
@@ -286,15 +285,15 @@ final class ExclusiveGroupHandlers {
     }
 
     private List<PartitionOffset> offsets(ExclusiveGroupState group, JsonObjectReader fields) {
-        String to = fields.text(TopicFields.TO);
-        if (fields.has(StreamFields.OFFSET) || fields.has(TopicFields.COMMIT_OFFSETS)) {
+        String to = fields.text(TopicDescriptors.TO);
+        if (fields.has(StreamDescriptors.OFFSET) || fields.has(TopicDescriptors.COMMIT_OFFSETS)) {
             throw JsonObjectReader.invalid("'to' excludes 'offset' and 'offsets'");
         }
         if (!to.equals("earliest") && !to.equals("latest")) {
             throw JsonObjectReader.invalid("'to' must be earliest or latest");
         }
-        boolean one = fields.has(StreamFields.PARTITION_ID);
-        int first = one ? TopicArgumentReader.partition(fields.integer(StreamFields.PARTITION_ID)) : 0;
+        boolean one = fields.has(StreamDescriptors.PARTITION_ID);
+        int first = one ? TopicArgumentReader.partition(fields.integer(StreamDescriptors.PARTITION_ID)) : 0;
         int end = one ? first + 1 : group.partitions();
         List<PartitionOffset> offsets = new ArrayList<>();
         for (int partition = first; partition < end; partition++) {

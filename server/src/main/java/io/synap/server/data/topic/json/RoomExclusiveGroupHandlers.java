@@ -9,8 +9,8 @@ import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.stream.ConsumerGroupFields;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.SharedGroupDescriptors;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.group.ExclusiveGroupDelegate;
 import io.synap.server.data.topic.ExclusiveGroupService;
 import java.util.List;
@@ -80,7 +80,7 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
                     "an exclusive group of that name reads something else; their names are unique in the server");
         }
         long session = present.sessionTimeoutMillis();
-        boolean sameStrategy = !fields.has(ConsumerGroupFields.STRATEGY)
+        boolean sameStrategy = !fields.has(SharedGroupDescriptors.STRATEGY)
                 || ExclusiveGroupHandlers.strategy(fields) == present.strategy();
         if (!sameStrategy || TopicArgumentReader.millis(fields, "session_timeout", session) != session) {
             throw new SynapException(ErrorCode.GROUP_EXISTS, "the group has other settings, which cannot be changed");
@@ -108,8 +108,8 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
      * @throws SynapException GROUP_NOT_FOUND
      */
     public void ensureGroup(CommandCall call) {
-        call.key(room, StreamFields.ROOM.name());
-        call.name(1, group, ConsumerGroupFields.GROUP.name());
+        call.key(room, StreamDescriptors.ROOM.name());
+        call.name(1, group, SharedGroupDescriptors.GROUP.name());
         if (!has(room, group)) {
             throw new SynapException(ErrorCode.GROUP_NOT_FOUND, "the room has no exclusive group of that name");
         }

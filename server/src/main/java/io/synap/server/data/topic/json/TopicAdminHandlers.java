@@ -11,7 +11,6 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.event.RoomSettingsJson;
 import io.synap.server.data.topic.PartitionState;
 import io.synap.server.data.topic.TopicDescriptors;
-import io.synap.server.data.topic.TopicFields;
 import io.synap.server.data.topic.TopicService;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -32,12 +31,12 @@ final class TopicAdminHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add("topic.create", this::create)
-                .add("topic.delete", this::delete)
-                .add("topic.list", this::list)
-                .add("topic.stats", this::stats)
-                .add("topic.publish", call -> events.publish(call, true))
-                .add("topic.consume", call -> events.consume(call, true))
+        registry.add(TopicDescriptors.TOPIC_CREATE, this::create)
+                .add(TopicDescriptors.TOPIC_DELETE, this::delete)
+                .add(TopicDescriptors.TOPIC_LIST, this::list)
+                .add(TopicDescriptors.TOPIC_STATS, this::stats)
+                .add(TopicDescriptors.TOPIC_PUBLISH, call -> events.publish(call, true))
+                .add(TopicDescriptors.TOPIC_CONSUME, call -> events.consume(call, true))
                 .add(TopicDescriptors.TOPICS_ROUTE, this::page)
                 .add(TopicDescriptors.PUBLISH_ROUTE, this::publish)
                 .add(TopicDescriptors.CONSUME_ROUTE, this::consume);
@@ -56,7 +55,7 @@ final class TopicAdminHandlers {
     private void create(CommandCall call) {
         Bytes topic = store.topic(call);
         JsonObjectReader fields = call.payload();
-        int partitions = TopicArgumentReader.count(fields, TopicFields.NUM_PARTITIONS.name(), PARTITIONS_DEFAULT);
+        int partitions = TopicArgumentReader.count(fields, TopicDescriptors.NUM_PARTITIONS.name(), PARTITIONS_DEFAULT);
         Settings settings = TopicSettingsParser.read(fields);
         store.ensureLogCapacity(partitions);
         commands.createTopic(topic, partitions, settings);

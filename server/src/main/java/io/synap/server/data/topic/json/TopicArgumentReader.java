@@ -16,8 +16,8 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
-import io.synap.server.data.stream.ConsumerGroupFields;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.SharedGroupDescriptors;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -55,7 +55,7 @@ final class TopicArgumentReader {
     }
 
     int partition(CommandCall call) {
-        return partition(call.number(1, StreamFields.PARTITION_ID.name()));
+        return partition(call.number(1, StreamDescriptors.PARTITION_ID.name()));
     }
 
     private Bytes name(CommandCall call, int place, String... names) {
@@ -129,24 +129,24 @@ final class TopicArgumentReader {
 
     /** Reads {@code partition_id} and {@code offset}, or an array of them in {@code offsets}. */
     List<PartitionOffset> offsets(JsonObjectReader fields) {
-        if (!fields.has(ConsumerGroupFields.OFFSETS)) {
+        if (!fields.has(SharedGroupDescriptors.OFFSETS)) {
             return List.of(offset(fields));
         }
-        if (fields.has(StreamFields.PARTITION_ID) || fields.has(StreamFields.OFFSET)) {
+        if (fields.has(StreamDescriptors.PARTITION_ID) || fields.has(StreamDescriptors.OFFSET)) {
             throw JsonObjectReader.invalid("'offsets' excludes 'partition_id' and 'offset'");
         }
         JsonNode array =
-                fields.array(ConsumerGroupFields.OFFSETS, commands.limits().partitionsMax());
+                fields.array(SharedGroupDescriptors.OFFSETS, commands.limits().partitionsMax());
         List<PartitionOffset> offsets = new ArrayList<>(array.size());
         for (JsonNode each : array) {
-            offsets.add(offset(fields.element(ConsumerGroupFields.OFFSETS, each)));
+            offsets.add(offset(fields.element(SharedGroupDescriptors.OFFSETS, each)));
         }
         return offsets;
     }
 
     private static PartitionOffset offset(JsonObjectReader fields) {
         return new PartitionOffset(
-                partition(fields.integer(StreamFields.PARTITION_ID)), fields.integer(StreamFields.OFFSET));
+                partition(fields.integer(StreamDescriptors.PARTITION_ID)), fields.integer(StreamDescriptors.OFFSET));
     }
 
     /** Converts the number of a partition; -1 when no partition can have it. */

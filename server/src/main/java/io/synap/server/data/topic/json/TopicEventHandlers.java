@@ -10,7 +10,7 @@ import io.synap.server.core.dispatch.LogFullException;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.PartitionEventCodec;
 import io.synap.server.data.topic.TopicService;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class TopicEventHandlers {
     void publish(CommandCall call, boolean published) {
         TopicState topic = commands.topic(store.topic(call));
         JsonObjectReader fields = call.payload();
-        boolean one = !fields.has(StreamFields.EVENTS);
+        boolean one = !fields.has(StreamDescriptors.EVENTS);
         List<JsonObjectReader> all = one ? List.of(fields) : several(fields);
         int[] partitions = partitions(topic, fields, all);
         Map<Integer, List<JsonObjectReader>> byPartition = new TreeMap<>();
@@ -72,13 +72,13 @@ final class TopicEventHandlers {
     }
 
     private List<JsonObjectReader> several(JsonObjectReader fields) {
-        JsonNode array = fields.array(StreamFields.EVENTS, events.batchMax());
+        JsonNode array = fields.array(StreamDescriptors.EVENTS, events.batchMax());
         if (array.isEmpty()) {
             throw JsonObjectReader.invalid("field 'events' is empty");
         }
         List<JsonObjectReader> several = new ArrayList<>(array.size());
         for (JsonNode each : array) {
-            several.add(fields.element(StreamFields.EVENTS, each));
+            several.add(fields.element(StreamDescriptors.EVENTS, each));
         }
         return several;
     }
@@ -88,21 +88,22 @@ final class TopicEventHandlers {
         int[] partitions = new int[given.size()];
         for (int i = 0; i < partitions.length; i++) {
             JsonObjectReader event = given.get(i);
-            boolean inherits = request.has(StreamFields.PARTITION_ID) && !event.has(StreamFields.PARTITION_ID);
+            boolean inherits =
+                    request.has(StreamDescriptors.PARTITION_ID) && !event.has(StreamDescriptors.PARTITION_ID);
             partitions[i] = partition(topic, inherits ? request : event, own);
         }
         return partitions;
     }
 
     private int partition(TopicState topic, JsonObjectReader event, int otherwise) {
-        if (event.has(StreamFields.PARTITION_ID)) {
-            int wanted = TopicArgumentReader.partition(event.integer(StreamFields.PARTITION_ID));
+        if (event.has(StreamDescriptors.PARTITION_ID)) {
+            int wanted = TopicArgumentReader.partition(event.integer(StreamDescriptors.PARTITION_ID));
             if (wanted < 0 || wanted >= topic.partitions()) {
                 throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
             }
             return wanted;
         }
-        if (!event.textIfPresent(StreamFields.KEY, key)) {
+        if (!event.textIfPresent(StreamDescriptors.KEY, key)) {
             return otherwise;
         }
         return TopicPartitioner.partitionOf(key.address(), key.length(), topic.partitions());

@@ -1,5 +1,6 @@
 package io.synap.server.data.topic.json;
 
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.CommandLimits;
@@ -39,7 +40,7 @@ public final class TopicHandlerRegistry {
     /** A route below a room first checks that the group reads that room. The group is the second variable of its path. */
     public void register(HttpRoutes routes, CommandRegistry registry) {
         RouteHandler check = RouteHandler.to(roomGroups::ensureGroup);
-        for (CommandSpec command : TopicDescriptors.ALL) {
+        for (CommandSpec command : CommandGroup.commandsOf(TopicDescriptors.ALL)) {
             for (Route route : command.routes()) {
                 if (route.template().contains("{room}")) {
                     RouteHandler execute = RouteHandler.to(registry.handler(command.name()), 1);

@@ -2,9 +2,9 @@ package io.synap.server.data.topic.json;
 
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.core.value.JsonObjectReader;
-import io.synap.server.data.stream.StreamFields;
+import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.RoomSettingsJson;
-import io.synap.server.data.topic.TopicFields;
+import io.synap.server.data.topic.TopicDescriptors;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -19,13 +19,13 @@ final class TopicSettingsParser {
     private TopicSettingsParser() {}
 
     static Settings read(JsonObjectReader fields) {
-        if (!fields.has(TopicFields.RETENTION_POLICY)) {
+        if (!fields.has(TopicDescriptors.RETENTION_POLICY)) {
             return RoomSettingsJson.read(fields);
         }
-        if (fields.has(StreamFields.RETENTION)) {
+        if (fields.has(StreamDescriptors.RETENTION)) {
             throw JsonObjectReader.invalid("'retention' and 'retention_policy' exclude each other");
         }
-        JsonObjectReader policy = fields.object(TopicFields.RETENTION_POLICY);
+        JsonObjectReader policy = fields.object(TopicDescriptors.RETENTION_POLICY);
         String type = policy.text("type").toLowerCase(Locale.ROOT);
         boolean combined = type.equals("combined");
         switch (type) {

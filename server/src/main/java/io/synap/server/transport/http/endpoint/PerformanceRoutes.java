@@ -1,7 +1,6 @@
 package io.synap.server.transport.http.endpoint;
 
 import io.synap.server.core.admin.PerformanceDescriptors;
-import io.synap.server.core.admin.PerformanceFields;
 import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
@@ -42,7 +41,7 @@ public final class PerformanceRoutes {
     }
 
     private void report(HttpServerExchange exchange) {
-        switch (Objects.requireNonNullElse(exchange.query().textOrNull(PerformanceFields.FORMAT), "json")) {
+        switch (Objects.requireNonNullElse(exchange.query().textOrNull(PerformanceDescriptors.FORMAT), "json")) {
             case "json" ->
                 exchange.await(monitor.report(), all -> exchange.out().any(all));
             case "html" ->

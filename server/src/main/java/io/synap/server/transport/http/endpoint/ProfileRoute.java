@@ -1,6 +1,6 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.server.core.admin.AdminFields;
+import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.profile.Profiler;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -16,13 +16,13 @@ final class ProfileRoute {
 
     static void record(HttpServerExchange exchange) {
         RequestParameters query = exchange.query();
-        long millis = query.integer(AdminFields.DURATION_MS, DURATION_MILLIS);
+        long millis = query.integer(ServerDescriptors.DURATION_MS, DURATION_MILLIS);
         if (millis < Profiler.DURATION_MILLIS_MIN || millis > Profiler.DURATION_MILLIS_MAX) {
             throw JsonObjectReader.invalid("'duration_ms' must be from " + Profiler.DURATION_MILLIS_MIN + " to "
                     + Profiler.DURATION_MILLIS_MAX + " (5 minutes)");
         }
-        String event = Objects.requireNonNullElse(query.textOrNull(AdminFields.EVENT), "cpu");
-        Profiler profiler = new Profiler(event, Duration.ofMillis(millis), query.flag(AdminFields.COLLAPSED));
+        String event = Objects.requireNonNullElse(query.textOrNull(ServerDescriptors.EVENT), "cpu");
+        Profiler profiler = new Profiler(event, Duration.ofMillis(millis), query.flag(ServerDescriptors.COLLAPSED));
         exchange.await(profiler.start(), json -> exchange.out().raw(json));
         exchange.onDisconnect(profiler::cancel);
     }

@@ -2,7 +2,6 @@ package io.synap.server.transport.http.endpoint;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.admin.AdminFields;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.security.OperationRequester;
@@ -93,7 +92,7 @@ public final class SystemRoutes {
     }
 
     private void backup(HttpServerExchange exchange) {
-        String name = exchange.query().textOrNull(AdminFields.NAME);
+        String name = exchange.query().textOrNull(ServerDescriptors.NAME);
         if (name == null) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
         }

@@ -6,6 +6,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespText;
+import io.synap.server.core.account.ConnectionDescriptors;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
@@ -45,9 +46,9 @@ final class RespAuthCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("AUTH", this::auth);
-        table.add("HELLO", this::hello);
-        table.add("RESET", this::reset);
+        table.add(ConnectionDescriptors.AUTH, this::auth);
+        table.add(ConnectionDescriptors.HELLO, this::hello);
+        table.add(ConnectionDescriptors.RESET, this::reset);
     }
 
     private void auth(RespCommandContext call) {

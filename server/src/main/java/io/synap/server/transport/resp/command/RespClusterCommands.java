@@ -3,6 +3,8 @@ package io.synap.server.transport.resp.command;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.account.ConnectionDescriptors;
+import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
@@ -49,10 +51,10 @@ final class RespClusterCommands {
                 .add("SLOTS", 2, "Return which members have which slots.", this::slots)
                 .add("SHARDS", 2, "Return the members with their slots.", this::shards)
                 .add("NODES", 2, "Return the members as lines of text.", this::nodes);
-        table.add("CLUSTER", cluster);
-        table.add("READONLY", call -> setStaleReads(call, true));
-        table.add("READWRITE", call -> setStaleReads(call, false));
-        table.add("ASKING", call -> {
+        table.add(ServerDescriptors.CLUSTER, cluster);
+        table.add(ConnectionDescriptors.READONLY, call -> setStaleReads(call, true));
+        table.add(ConnectionDescriptors.READWRITE, call -> setStaleReads(call, false));
+        table.add(ConnectionDescriptors.ASKING, call -> {
             leadership();
             call.reply().ok();
         });

@@ -7,6 +7,7 @@ import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.resp.Glob;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -65,7 +66,7 @@ final class RespIntrospectionCommands {
                 -4,
                 "Return the keys of a command, and how it uses them.",
                 call -> getKeys(call, true));
-        table.add("COMMAND", subcommands.alone(this::command));
+        table.add(ServerDescriptors.COMMAND_COMMAND, subcommands.alone(this::command));
     }
 
     private static List<Named> keySubcommands(String name, CommandSpec spec) {

@@ -9,6 +9,7 @@ import io.synap.replication.replica.ReplicaStatus;
 import io.synap.server.cluster.replica.PeerAddress;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.cluster.replica.ReplicationState;
+import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
@@ -43,11 +44,11 @@ public final class RespReplicationCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("REPLICAOF", this::follow);
-        table.add("SLAVEOF", this::follow);
-        table.add("ROLE", this::role);
-        table.add("REPLCONF", this::port);
-        table.add("FAILOVER", call -> {
+        table.add(ServerDescriptors.REPLICAOF, this::follow);
+        table.add(ServerDescriptors.SLAVEOF, this::follow);
+        table.add(ServerDescriptors.ROLE, this::role);
+        table.add(ServerDescriptors.REPLCONF, this::port);
+        table.add(ServerDescriptors.FAILOVER, call -> {
             throw RespCommandContext.error(
                     "FAILOVER is not supported. Stop this server, send REPLICAOF NO ONE to the replica, and let"
                             + " this server follow that one.");

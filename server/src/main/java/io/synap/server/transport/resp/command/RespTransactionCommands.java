@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.server.core.account.ConnectionDescriptors;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.MultiExecTransaction;
 import io.synap.server.transport.resp.RespClientState;
@@ -12,11 +13,11 @@ final class RespTransactionCommands {
     private RespTransactionCommands() {}
 
     static void register(RespCommandTable table) {
-        table.add("MULTI", RespTransactionCommands::multi);
-        table.add("EXEC", RespTransactionCommands::exec);
-        table.add("DISCARD", RespTransactionCommands::discard);
-        table.add("WATCH", RespTransactionCommands::watch);
-        table.add("UNWATCH", call -> {
+        table.add(ConnectionDescriptors.MULTI, RespTransactionCommands::multi);
+        table.add(ConnectionDescriptors.EXEC, RespTransactionCommands::exec);
+        table.add(ConnectionDescriptors.DISCARD, RespTransactionCommands::discard);
+        table.add(ConnectionDescriptors.WATCH, RespTransactionCommands::watch);
+        table.add(ConnectionDescriptors.UNWATCH, call -> {
             call.caller().client().unwatch();
             call.reply().ok();
         });

@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
@@ -20,8 +21,8 @@ final class RespWaitCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add("WAIT", this::awaitReplicas);
-        table.add("WAITAOF", this::awaitDisks);
+        table.add(ServerDescriptors.WAIT, this::awaitReplicas);
+        table.add(ServerDescriptors.WAITAOF, this::awaitDisks);
     }
 
     private void awaitReplicas(RespCommandContext call) {

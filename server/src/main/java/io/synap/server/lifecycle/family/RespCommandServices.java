@@ -1,0 +1,36 @@
+package io.synap.server.lifecycle.family;
+
+import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.queue.QueueLimits;
+import io.synap.server.data.script.SharedScriptState;
+import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.RespHandlerProvider;
+import io.synap.server.transport.resp.command.RespAdminOperations;
+import java.util.concurrent.CompletableFuture;
+
+/** The dependencies of all RESP handlers, shared by all event loops. Thread-safe. */
+public record RespCommandServices(
+        StreamLimits streams,
+        QueueLimits queues,
+        PubSubService pubSub,
+        SharedScriptState scripts,
+        RespAdminOperations admin)
+        implements RespHandlerProvider {
+    @Override
+    public void register(RespEventLoop loop) {
+        for (ServerFeature feature : ServerFeature.values()) {
+            feature.addRespHandlers(loop, this);
+        }
+    }
+
+    @Override
+    public int cachedScripts() {
+        return scripts.cache().count();
+    }
+
+    @Override
+    public CompletableFuture<Void> stopScripts() {
+        return scripts.stop();
+    }
+}

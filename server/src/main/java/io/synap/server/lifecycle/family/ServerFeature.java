@@ -1,0 +1,272 @@
+package io.synap.server.lifecycle.family;
+
+import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.server.core.account.AccountDescriptors;
+import io.synap.server.core.account.AccountHandlers;
+import io.synap.server.core.account.ConnectionDescriptors;
+import io.synap.server.core.account.ConnectionLoginHandler;
+import io.synap.server.core.admin.ClusterDescriptors;
+import io.synap.server.core.admin.PerformanceDescriptors;
+import io.synap.server.core.admin.PerformanceHandlers;
+import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.SystemHandlers;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.dispatch.SubscriptionDescriptors;
+import io.synap.server.core.dispatch.SubscriptionHandlers;
+import io.synap.server.core.extension.ExtensionRegistry;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.data.collection.CollectionAccessor;
+import io.synap.server.data.collection.HashDescriptors;
+import io.synap.server.data.collection.ListDescriptors;
+import io.synap.server.data.collection.RespCollectionCommands;
+import io.synap.server.data.collection.SetDescriptors;
+import io.synap.server.data.collection.bits.BitmapDescriptors;
+import io.synap.server.data.collection.bits.RespBitmapCommands;
+import io.synap.server.data.collection.json.CollectionDescriptors;
+import io.synap.server.data.collection.json.CollectionHandlerRegistry;
+import io.synap.server.data.collection.sorted.GeoDescriptors;
+import io.synap.server.data.collection.sorted.RespSortedSetCommands;
+import io.synap.server.data.collection.sorted.SortedSetDescriptors;
+import io.synap.server.data.dump.RespDumpCommands;
+import io.synap.server.data.feed.ChangeFeedDescriptors;
+import io.synap.server.data.feed.ChangeFeedHandlerRegistry;
+import io.synap.server.data.kv.KeyDescriptors;
+import io.synap.server.data.kv.KvHandlerRegistry;
+import io.synap.server.data.kv.KvService;
+import io.synap.server.data.kv.KvValueDescriptors;
+import io.synap.server.data.kv.RespKvFamily;
+import io.synap.server.data.kv.RespObjectCommands;
+import io.synap.server.data.presence.PresenceDescriptors;
+import io.synap.server.data.presence.PresenceFanOutRegistry;
+import io.synap.server.data.presence.PresenceHandlerRegistry;
+import io.synap.server.data.pubsub.PubSubDescriptors;
+import io.synap.server.data.pubsub.PubSubHandlerRegistry;
+import io.synap.server.data.pubsub.RespPubSubCommands;
+import io.synap.server.data.queue.QueueDescriptors;
+import io.synap.server.data.queue.QueueHandlerRegistry;
+import io.synap.server.data.queue.RespQueueFamily;
+import io.synap.server.data.script.RespScriptFamily;
+import io.synap.server.data.script.ScriptDescriptors;
+import io.synap.server.data.stream.SharedGroupDescriptors;
+import io.synap.server.data.stream.StreamDescriptors;
+import io.synap.server.data.stream.StreamService;
+import io.synap.server.data.stream.event.PartitionEventCodec;
+import io.synap.server.data.stream.room.RespStreamFamily;
+import io.synap.server.data.stream.room.StreamHandlerRegistry;
+import io.synap.server.data.topic.TopicDescriptors;
+import io.synap.server.data.topic.TopicService;
+import io.synap.server.data.topic.json.TopicHandlerRegistry;
+import io.synap.server.lifecycle.extension.AnalysisProgressSource;
+import io.synap.server.lifecycle.extension.ExtensionDispatcher;
+import io.synap.server.lifecycle.extension.ExtensionHost;
+import io.synap.server.lifecycle.extension.ExtensionRoutes;
+import io.synap.server.lifecycle.extension.LogTailSource;
+import io.synap.server.lifecycle.extension.WindowSubscriptionSource;
+import io.synap.server.transport.http.endpoint.CommandEnvelopeRoutes;
+import io.synap.server.transport.http.endpoint.PerformanceRoutes;
+import io.synap.server.transport.http.endpoint.SystemRoutes;
+import io.synap.server.transport.resp.RespCommandHandler;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.command.RespServerFamily;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** The one list of the server's features, in the order of COMMAND: the commands of each, and their handlers. Immutable. */
+@SuppressWarnings("ImmutableEnumChecker") // Descriptors are frozen.
+public enum ServerFeature {
+    KEYS(KvValueDescriptors.ALL, KeyDescriptors.ALL) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+            DataNode node = services.node();
+            KvHandlerRegistry kv = new KvHandlerRegistry(
+                    new KvService(loop.access),
+                    node.engine(),
+                    services.limits(),
+                    services.admin(),
+                    node.newRandom(),
+                    loop.registry);
+            loop.httpHandlers.add(kv::register);
+        }
+
+        @Override
+        void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
+            RespKvFamily.register(loop, services.streams());
+            new RespDumpCommands(loop, services.streams()).register(loop.commands());
+        }
+    },
+    /** With scripts and transactions. */
+    COLLECTIONS(CollectionDescriptors.with(
+            HashDescriptors.ALL,
+            SetDescriptors.ALL,
+            SortedSetDescriptors.ALL,
+            GeoDescriptors.ALL,
+            ListDescriptors.ALL,
+            BitmapDescriptors.ALL,
+            ScriptDescriptors.ALL)) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+            CollectionHandlerRegistry collections =
+                    new CollectionHandlerRegistry(loop.executor, services.limits(), services.collections());
+            loop.httpHandlers.add(collections::register);
+        }
+
+        @Override
+        void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
+            RespCommandTable resumable = loop.commands().resumable();
+            CollectionAccessor keys = new CollectionAccessor(loop.node().newRandom());
+            RespCollectionCommands.register(resumable, keys);
+            RespSortedSetCommands.register(resumable, keys);
+            RespBitmapCommands.register(resumable);
+            RespScriptFamily.register(loop, services.scripts());
+        }
+    },
+    /** Rooms, topics, their consumer groups, and presence. */
+    STREAMS(StreamDescriptors.ALL, SharedGroupDescriptors.ALL, TopicDescriptors.ALL, PresenceDescriptors.ALL) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+            DataNode node = services.node();
+            StreamService rooms = new StreamService(
+                            loop.access, services.streams().eventBytesMax())
+                    .onAppended(loop.metrics.appends());
+            TopicService partitions =
+                    new TopicService(loop.access, services.topics()).onAppended(loop.metrics.appends());
+            PartitionEventCodec events =
+                    new PartitionEventCodec(rooms, partitions, services.streams(), services.limits(), node.engine());
+            TopicHandlerRegistry topics =
+                    new TopicHandlerRegistry(partitions, events, services.limits(), node.newRandom(), loop.registry);
+            PresenceFanOutRegistry presence =
+                    new PresenceFanOutRegistry(services.rooms().presence());
+            loop.streams = new StreamHandlerRegistry(
+                    rooms,
+                    partitions,
+                    topics.roomGroups(),
+                    services.streams(),
+                    services.limits(),
+                    node.engine(),
+                    services.rooms(),
+                    presence,
+                    services.redrives(),
+                    loop.metrics.processing(),
+                    loop.registry);
+            loop.subscriptions.addAll(loop.streams.livePaths());
+            var _ = new PresenceHandlerRegistry(presence, loop.access, services.limits(), loop.registry);
+            loop.httpHandlers.add(routes -> topics.register(routes, loop.registry));
+        }
+
+        @Override
+        void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
+            RespCommandHandler publishEvent = RespStreamFamily.register(loop, services.streams());
+            new RespPubSubCommands(loop, services.pubSub(), publishEvent).register(loop.commands());
+        }
+    },
+    QUEUES(QueueDescriptors.ALL) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+            QueueHandlerRegistry queues = new QueueHandlerRegistry(
+                    loop.access, services.queues(), services.limits(), services.redrives(), loop.registry);
+            loop.subscriptions.addAll(queues.livePaths());
+        }
+
+        @Override
+        void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
+            RespQueueFamily.register(loop, services.queues());
+        }
+    },
+    /** Their RESP handlers are created with those of {@link #STREAMS}, because both serve SPUBLISH. */
+    CHANNELS(PubSubDescriptors.ALL) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+            // So that what is published here goes to other loops in batches, before any client here has subscribed too.
+            var _ = services.pubSub().loop(loop.executor.timers());
+            PubSubHandlerRegistry channels = new PubSubHandlerRegistry(
+                    services.pubSub(),
+                    services.channels(),
+                    services.limits(),
+                    services.node().newRandom(),
+                    loop.registry);
+            loop.subscriptions.addAll(channels.livePaths());
+        }
+    },
+    CHANGE_FEED(ChangeFeedDescriptors.ALL) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+            ChangeFeedHandlerRegistry feed =
+                    new ChangeFeedHandlerRegistry(services.changes(), loop.access, services.limits(), loop.registry);
+            loop.subscriptions.addAll(feed.livePaths());
+        }
+    },
+    /** Connections, accounts and administration. */
+    SERVER(
+            SubscriptionDescriptors.ALL,
+            ConnectionDescriptors.ALL,
+            ServerDescriptors.ALL,
+            ClusterDescriptors.ALL,
+            AccountDescriptors.ALL,
+            PerformanceDescriptors.ALL) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+            new SubscriptionHandlers().register(loop.registry);
+            var _ = new SystemHandlers(services.admin(), services.clients(), loop.registry);
+            var _ = new PerformanceHandlers(services.performance(), loop.registry);
+            var _ = new ConnectionLoginHandler(loop.executor.control().authenticator(), loop.registry);
+            AccountHandlers.register(services.accounts(), loop.registry);
+            loop.httpHandlers.add(routes -> {
+                new SystemRoutes(services.admin()).register(routes);
+                new PerformanceRoutes(services.performance()).register(routes);
+                new CommandEnvelopeRoutes(loop.executor).register(routes);
+            });
+        }
+
+        @Override
+        void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
+            RespServerFamily.register(
+                    loop,
+                    services.admin(),
+                    RespObjectCommands::memoryUsage,
+                    lines -> RespPubSubCommands.describe(services.pubSub(), lines));
+        }
+    },
+    EXTENSIONS(ExtensionRegistry.commands()) {
+        @Override
+        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+            ExtensionHost host = services.logs();
+            StreamHandlerRegistry streams = Objects.requireNonNull(loop.streams);
+            LogTailSource tails = new LogTailSource(host, streams, loop.access, loop.registry);
+            loop.subscriptions.addAll(tails.livePaths());
+            loop.subscriptions.add(new WindowSubscriptionSource(host, tails, loop.registry).livePath());
+            loop.subscriptions.addAll(new AnalysisProgressSource(host, streams, loop.registry).livePaths());
+            ExtensionDispatcher dispatcher =
+                    new ExtensionDispatcher(host, services.reports(), loop.access, services.limits(), loop.registry);
+            loop.httpHandlers.add(routes -> new ExtensionRoutes(dispatcher).addTo(routes));
+        }
+    };
+
+    /** Lists the commands of all features for the catalogue. Stateless. */
+    public static final class Catalogue implements CommandCatalogue.Source {
+        @Override
+        public List<CommandSpec> commands() {
+            return Stream.of(values())
+                    .flatMap(feature -> feature.commands.stream())
+                    .toList();
+        }
+    }
+
+    private final List<CommandSpec> commands;
+
+    ServerFeature(CommandGroup... groups) {
+        this(CommandGroup.commandsOf(groups));
+    }
+
+    ServerFeature(List<CommandSpec> commands) {
+        this.commands = commands;
+    }
+
+    /** Creates its handlers for HTTP, WebSocket and in-process calls on one event loop. */
+    abstract void addJsonHandlers(EventLoopHandlers loop, CommandServices services);
+
+    /** Creates its RESP handlers on one event loop. */
+    void addRespHandlers(RespEventLoop loop, RespCommandServices services) {}
+}
