@@ -1,7 +1,5 @@
 package io.synap.alerting;
 
-import static io.synap.extension.storage.StorageTrait.RESULTS;
-
 import io.synap.alerting.descriptor.AlertRuleDescriptors;
 import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.alerting.notification.AlertCounters;
@@ -16,19 +14,18 @@ import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.logs.LogAnalysis;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
+import static io.synap.extension.storage.StorageTrait.RESULTS;
 
 /** Alert rules on logs, requests and the server's metrics, and their notifications. Stateless. */
 public final class AlertingExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(AlertRuleDescriptors.ALL, NotificationDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(AlertRuleDescriptors.ALL, NotificationDescriptors.ALL);
     }
 
     @Override

@@ -1,11 +1,5 @@
 package io.synap.jobs;
 
-import static io.synap.extension.storage.StorageTrait.ACTIVATES;
-import static io.synap.extension.storage.StorageTrait.BUILT_IN_QUEUE;
-import static io.synap.extension.storage.StorageTrait.JOB_SHARE;
-import static io.synap.extension.storage.StorageTrait.RESULTS;
-import static io.synap.extension.storage.StorageTrait.SECRET;
-
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
@@ -18,20 +12,23 @@ import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.jobs.descriptor.JobScheduleDescriptors;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.LogAnalysis;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
+import static io.synap.extension.storage.StorageTrait.ACTIVATES;
+import static io.synap.extension.storage.StorageTrait.BUILT_IN_QUEUE;
+import static io.synap.extension.storage.StorageTrait.JOB_SHARE;
+import static io.synap.extension.storage.StorageTrait.RESULTS;
+import static io.synap.extension.storage.StorageTrait.SECRET;
 
 /** Jobs and their schedules. Stateless. */
 public final class JobsExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(JobTypeDescriptors.ALL, JobRunDescriptors.ALL, JobScheduleDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(JobTypeDescriptors.ALL, JobRunDescriptors.ALL, JobScheduleDescriptors.ALL);
     }
 
     @Override

@@ -1,12 +1,5 @@
 package io.synap.logs;
 
-import static io.synap.extension.storage.StorageTrait.ACTIVATES;
-import static io.synap.extension.storage.StorageTrait.BACKLOG_SHARE;
-import static io.synap.extension.storage.StorageTrait.COPIED_TO_HEAP;
-import static io.synap.extension.storage.StorageTrait.RESULTS;
-import static io.synap.extension.storage.StorageTrait.SECRET;
-import static io.synap.extension.storage.StorageTrait.STATE_SHARE;
-
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
@@ -33,38 +26,42 @@ import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.export.share.ShareLinkPages;
 import io.synap.logs.query.loki.LokiApi;
 import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import static io.synap.extension.storage.StorageTrait.ACTIVATES;
+import static io.synap.extension.storage.StorageTrait.BACKLOG_SHARE;
+import static io.synap.extension.storage.StorageTrait.COPIED_TO_HEAP;
+import static io.synap.extension.storage.StorageTrait.RESULTS;
+import static io.synap.extension.storage.StorageTrait.SECRET;
+import static io.synap.extension.storage.StorageTrait.STATE_SHARE;
 
 /** Log analysis, and the projects in which the other extensions keep their data. Stateless. */
 public final class LogsExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(
-                        ProjectDescriptors.ALL,
-                        FileUploadDescriptors.ALL,
-                        LogIngestDescriptors.ALL,
-                        LogSourceDescriptors.ALL,
-                        PatternDescriptors.ALL,
-                        ClassificationDescriptors.ALL,
-                        KnowledgeDescriptors.ALL,
-                        LogSearchDescriptors.ALL,
-                        LokiDescriptors.ALL,
-                        FindingDescriptors.ALL,
-                        AnalysisDescriptors.ALL,
-                        TicketDescriptors.ALL,
-                        ExportDescriptors.ALL,
-                        ShareLinkDescriptors.ALL,
-                        AiProviderDescriptors.ALL,
-                        AssistantDescriptors.ALL,
-                        BenchmarkDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(
+                ProjectDescriptors.ALL,
+                FileUploadDescriptors.ALL,
+                LogIngestDescriptors.ALL,
+                LogSourceDescriptors.ALL,
+                PatternDescriptors.ALL,
+                ClassificationDescriptors.ALL,
+                KnowledgeDescriptors.ALL,
+                LogSearchDescriptors.ALL,
+                LokiDescriptors.ALL,
+                FindingDescriptors.ALL,
+                AnalysisDescriptors.ALL,
+                TicketDescriptors.ALL,
+                ExportDescriptors.ALL,
+                ShareLinkDescriptors.ALL,
+                AiProviderDescriptors.ALL,
+                AssistantDescriptors.ALL,
+                BenchmarkDescriptors.ALL);
     }
 
     @Override
