@@ -1,5 +1,7 @@
 package io.synap.alerting;
 
+import static io.synap.extension.storage.StorageTrait.RESULTS;
+
 import io.synap.alerting.descriptor.AlertRuleDescriptors;
 import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.alerting.notification.AlertCounters;
@@ -19,7 +21,6 @@ import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import static io.synap.extension.storage.StorageTrait.RESULTS;
 
 /** Alert rules on logs, requests and the server's metrics, and their notifications. Stateless. */
 public final class AlertingExtension implements Extension {

@@ -1,5 +1,7 @@
 package io.synap.monitoring;
 
+import static io.synap.extension.storage.StorageTrait.RESULTS_ON_DEMAND;
+
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
@@ -18,7 +20,6 @@ import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import static io.synap.extension.storage.StorageTrait.RESULTS_ON_DEMAND;
 
 /** API monitoring: request records, their rollups, their replay, and traces. Stateless. */
 public final class ApiMonitoringExtension implements Extension {

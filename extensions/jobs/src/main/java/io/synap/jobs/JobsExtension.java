@@ -1,5 +1,11 @@
 package io.synap.jobs;
 
+import static io.synap.extension.storage.StorageTrait.ACTIVATES;
+import static io.synap.extension.storage.StorageTrait.BUILT_IN_QUEUE;
+import static io.synap.extension.storage.StorageTrait.JOB_SHARE;
+import static io.synap.extension.storage.StorageTrait.RESULTS;
+import static io.synap.extension.storage.StorageTrait.SECRET;
+
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
@@ -18,11 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import static io.synap.extension.storage.StorageTrait.ACTIVATES;
-import static io.synap.extension.storage.StorageTrait.BUILT_IN_QUEUE;
-import static io.synap.extension.storage.StorageTrait.JOB_SHARE;
-import static io.synap.extension.storage.StorageTrait.RESULTS;
-import static io.synap.extension.storage.StorageTrait.SECRET;
 
 /** Jobs and their schedules. Stateless. */
 public final class JobsExtension implements Extension {

@@ -1,5 +1,12 @@
 package io.synap.logs;
 
+import static io.synap.extension.storage.StorageTrait.ACTIVATES;
+import static io.synap.extension.storage.StorageTrait.BACKLOG_SHARE;
+import static io.synap.extension.storage.StorageTrait.COPIED_TO_HEAP;
+import static io.synap.extension.storage.StorageTrait.RESULTS;
+import static io.synap.extension.storage.StorageTrait.SECRET;
+import static io.synap.extension.storage.StorageTrait.STATE_SHARE;
+
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
@@ -33,12 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import static io.synap.extension.storage.StorageTrait.ACTIVATES;
-import static io.synap.extension.storage.StorageTrait.BACKLOG_SHARE;
-import static io.synap.extension.storage.StorageTrait.COPIED_TO_HEAP;
-import static io.synap.extension.storage.StorageTrait.RESULTS;
-import static io.synap.extension.storage.StorageTrait.SECRET;
-import static io.synap.extension.storage.StorageTrait.STATE_SHARE;
 
 /** Log analysis, and the projects in which the other extensions keep their data. Stateless. */
 public final class LogsExtension implements Extension {
