@@ -25,7 +25,6 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -145,7 +144,7 @@ final class JobRunCommands {
                                 .text("queue", type.queue())
                                 .text("receipt", receipt)
                                 .integer("lease_ms", type.timeoutMs())));
-        StoredMessage message = runs.peek(type, ProjectRooms.part(receipt, 0))
+        StoredMessage message = runs.peek(type, Long.parseLong(receipt, 0, receipt.indexOf('-'), 10))
                 .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
                 .message();
         if (JobRunHistory.of(contents, type, message).isEmpty() && runs.freeRuns(contents, type) <= 0) {

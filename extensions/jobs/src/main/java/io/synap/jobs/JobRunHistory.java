@@ -9,9 +9,9 @@ import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.StoredMessage;
 import io.synap.client.wire.Value;
 import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -81,9 +81,7 @@ final class JobRunHistory {
 
     /** Empty if the queue does not exist. */
     Optional<QueueStats> stats(JobType type) {
-        List<QueueStats> found = new ArrayList<>();
-        ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> found.add(queues.stats(type.queue())));
-        return found.stream().findFirst();
+        return StorageCalls.find(ErrorCode.QUEUE_NOT_FOUND, () -> queues.stats(type.queue()));
     }
 
     /** The same after creating a missing queue. */
@@ -96,9 +94,7 @@ final class JobRunHistory {
 
     /** Empty if the message is gone. */
     Optional<MessageDetail<byte[]>> peek(JobType type, long messageId) {
-        List<MessageDetail<byte[]>> found = new ArrayList<>();
-        ProjectRooms.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> found.add(queues.peek(type.queue(), messageId)));
-        return found.stream().findFirst();
+        return StorageCalls.find(ErrorCode.MESSAGE_NOT_FOUND, () -> queues.peek(type.queue(), messageId));
     }
 
     /** How many further runs of a type the history can follow. */

@@ -7,6 +7,7 @@ import io.synap.client.queue.DeadLetterPage;
 import io.synap.client.queue.MessagePage;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.StoredMessage;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -190,11 +191,10 @@ final class JobRunTracker {
 
     /** One page is on the heap at a time. */
     private static Stream<StoredMessage> pages(Function<Optional<String>, MessagePage> read) {
-        return Stream.iterate(
-                        Optional.of(read.apply(Optional.empty())),
-                        Optional::isPresent,
-                        page -> page.flatMap(MessagePage::cursor).map(cursor -> read.apply(Optional.of(cursor))))
+        return StorageCalls.pages(
+                        read.apply(Optional.empty()),
+                        page -> page.cursor().map(Optional::of).map(read))
                 .limit(PAGES_MAX)
-                .flatMap(page -> page.orElseThrow().messages().stream());
+                .flatMap(page -> page.messages().stream());
     }
 }

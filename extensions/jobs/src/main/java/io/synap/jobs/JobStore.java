@@ -5,21 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.synap.client.SynapClient;
-import io.synap.client.codec.Codec;
 import io.synap.client.queue.QueueStats;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomInfo;
-import io.synap.client.room.RoomSettings;
-import io.synap.client.room.Rooms;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Durability;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.ServerJobQueues;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -87,15 +84,13 @@ final class JobStore {
 
     private record Stored(long offset, @Nullable Item item) {}
 
-    private final SynapClient client;
     private final SynapClient durable;
-    private final BlockingRooms<byte[]> rooms;
+    private final CompactedTable table;
     private final Contents contents = new Contents();
 
     JobStore(SynapClient client) {
-        this.client = client;
         durable = client.durable(Durability.DISK);
-        rooms = client.rooms(Codec.bytes()).blocking();
+        table = new CompactedTable(client, ROOM);
     }
 
     /** Runs calls on the present contents, without other changes between them. */
@@ -111,12 +106,13 @@ final class JobStore {
         });
     }
 
-    private static SynapException leaderChanged() {
-        return new SynapException(ErrorCode.OVERLOADED, "the leader has changed; try again");
-    }
-
     private static String key(Class<?> kind, String id) {
         return KINDS.get(kind) + "/" + id;
+    }
+
+    private static NewEvent<byte[]> row(Item item) {
+        return CompactedTable.row(key(item.getClass(), item.id()), item)
+                .type(Objects.requireNonNull(KINDS.get(item.getClass())));
     }
 
     /** The copy. Confined to the job store's lock. */
@@ -153,7 +149,7 @@ final class JobStore {
         Optional<JsonNode> result(String run) {
             return Optional.ofNullable(items.get(key(Result.class, run)))
                     .map(stored -> SnakeCaseJson.readExactly(
-                                    rooms.get(ROOM, stored.offset()).value(), Result.class)
+                                    table.get(stored.offset()).value(), Result.class)
                             .value());
         }
 
@@ -187,7 +183,7 @@ final class JobStore {
                             .json("commands", commands.toString())
                             .object("watch_rooms", Arguments.none().integer(ROOM, nextOffset))));
             if (!answer.get("success").flag()) {
-                throw leaderChanged();
+                throw CompactedTable.leaderChanged();
             }
             List<Value> results = answer.get("results").elements();
             Value stored = results.getLast();
@@ -205,24 +201,14 @@ final class JobStore {
          * transaction, because full memory refuses those; its stream ids are refused if another leader has written.
          */
         void record(List<? extends Item> changed) {
-            List<NewEvent<byte[]>> events = new ArrayList<>();
-            for (Item item : changed) {
-                events.add(NewEvent.of(SnakeCaseJson.write(item))
-                        .type(Objects.requireNonNull(KINDS.get(item.getClass())))
-                        .key(key(item.getClass(), item.id()))
-                        .streamId(ProjectRooms.part(lastStreamId, 0) + "-"
-                                + (ProjectRooms.part(lastStreamId, 1) + 1 + events.size())));
-            }
             createRoom();
-            if (!ProjectRooms.unless(ErrorCode.EVENT_ID_TOO_SMALL, () -> rooms.publishAll(ROOM, events))) {
-                throw leaderChanged();
-            }
+            table.putAfter(lastStreamId, changed.stream().map(JobStore::row).toList());
             refresh();
         }
 
         private void createRoom() {
             if (epoch == 0) {
-                rooms.getOrCreate(ROOM, RoomSettings.unchanged().compactByKey(true));
+                table.create();
             }
         }
 
@@ -234,26 +220,24 @@ final class JobStore {
 
         /** Returns when that is on disk. */
         void remove(Class<? extends Item> kind, String id) {
-            remove(durable, List.of(key(kind, id)));
+            remove(table.durable(), List.of(key(kind, id)));
         }
 
         /** Removes runs with their results, without waiting for the disk. */
         void remove(List<JobRun> runs) {
             for (Class<?> kind : List.of(Result.class, JobRun.class)) {
-                remove(client, runs.stream().map(run -> key(kind, run.id())).toList());
+                remove(table, runs.stream().map(run -> key(kind, run.id())).toList());
             }
         }
 
         /** Sends a batch at once, because in a cluster each answer waits for a majority, and all jobs wait for the lock. */
-        private void remove(SynapClient writer, List<String> keys) {
-            Rooms<byte[]> target = writer.rooms(Codec.bytes());
+        private void remove(CompactedTable target, List<String> keys) {
             keys.stream()
                     .filter(items::containsKey)
                     .gather(Gatherers.windowFixed(REMOVALS_MAX))
                     .forEach(batch -> {
                         batch.stream()
-                                .map(key -> target.remove(
-                                        ROOM,
+                                .map(key -> target.removeAsync(
                                         Objects.requireNonNull(items.get(key)).offset()))
                                 .toList()
                                 .forEach(Caller::await);
@@ -283,8 +267,8 @@ final class JobStore {
 
         /** Reads what was appended, and everything if another server has removed something. */
         private void refresh() {
-            boolean exists = ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> {
-                RoomInfo room = rooms.info(ROOM);
+            boolean exists = StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> {
+                RoomInfo room = table.info();
                 if (room.epoch() == epoch && room.nextOffset() > nextOffset) {
                     read(From.offset(Math.max(nextOffset, room.firstOffset())));
                 }
@@ -309,7 +293,7 @@ final class JobStore {
         }
 
         private void read(From from) {
-            ProjectRooms.events(rooms, ROOM, from).forEach(event -> {
+            table.events(from).forEach(event -> {
                 Item item = KINDS.entrySet().stream()
                         .filter(kind ->
                                 kind.getKey() != Result.class && event.type().equals(Optional.of(kind.getValue())))

@@ -18,10 +18,10 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -145,7 +145,7 @@ final class JobTypeCommands {
                 .anyMatch(each -> each.type().equals(type.id()))) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "the type has schedules; delete them first");
         }
-        ProjectRooms.unless(
+        StorageCalls.unless(
                 ErrorCode.QUEUE_NOT_FOUND,
                 () -> store.client().queues().blocking().delete(type.queue()));
         for (JobStore.Group group : JobStore.Group.values()) {

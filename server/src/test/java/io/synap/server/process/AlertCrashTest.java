@@ -77,7 +77,8 @@ class AlertCrashTest {
         try (SynapClient client = SynapClient.connect("127.0.0.1:" + server.httpPort())) {
             Eventually.untilAskingRarely(() -> {
                 new ProjectRooms(client, "shop")
-                        .events("told", From.first())
+                        .room("told")
+                        .events(From.first())
                         .map(event -> SnakeCaseJson.read(event.value(), JsonNode.class))
                         .forEach(each -> each.findValuesAsText("n")
                                 .forEach(n -> told.computeIfAbsent(n, group -> new HashSet<>())

@@ -128,7 +128,8 @@ class LogCrashTest {
         try (SynapClient client = SynapClient.connect("127.0.0.1:" + server.httpPort())) {
             ProjectRooms rooms = new ProjectRooms(client, "shop");
             Eventually.until(() -> rooms.backlog().length() == 0);
-            Map<Integer, Long> stored = rooms.events(rooms.records(), From.first())
+            Map<Integer, Long> stored = rooms.records()
+                    .events(From.first())
                     .flatMap(event -> LogRecord.decode(event.value()).stream())
                     .collect(Collectors.groupingBy(
                             each -> Integer.valueOf(each.entry().body().split(" ", 3)[1]), Collectors.counting()));

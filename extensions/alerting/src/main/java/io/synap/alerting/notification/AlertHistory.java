@@ -1,20 +1,17 @@
 package io.synap.alerting.notification;
 
-import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
-import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A project's alert transitions: a room with one event for each. Stateless. */
@@ -52,8 +49,8 @@ final class AlertHistory {
 
     private AlertHistory() {}
 
-    private static String room(ProjectRooms project) {
-        return ReservedNames.PREFIX + "alert-history:" + project.project();
+    private static RoomHandle room(ProjectRooms project) {
+        return project.room(ReservedNames.PREFIX + "alert-history:" + project.project());
     }
 
     static void append(ProjectRooms project, AlertTransitionBatch report) {
@@ -74,21 +71,17 @@ final class AlertHistory {
                     change.suppressed() == null ? report.id() : null);
             events.add(NewEvent.of(SnakeCaseJson.write(row)).type(change.status()));
         }
-        project.rooms()
-                .getOrCreate(
-                        room(project),
-                        RoomSettings.unchanged().keepEvents(EVENTS_MAX).keepBytes(BYTES_MAX));
-        project.rooms().publishAll(room(project), events);
+        room(project)
+                .getOrCreate(RoomSettings.unchanged().keepEvents(EVENTS_MAX).keepBytes(BYTES_MAX));
+        room(project).publishAll(events);
     }
 
     static ExtensionReply list(ProjectRooms project, ExtensionRequest request) {
-        boolean exists = ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND, () -> project.rooms().info(room(project)));
-        Stream<RoomEvent<byte[]>> events = exists ? project.events(room(project), From.first()) : Stream.empty();
-        return FIELDS.answer(request, events.map(event -> SnakeCaseJson.read(event.value(), Row.class)), row -> row);
+        return FIELDS.answer(
+                request, room(project).scan().map(event -> SnakeCaseJson.read(event.value(), Row.class)), row -> row);
     }
 
     static void delete(ProjectRooms project) {
-        ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> project.rooms().delete(room(project)));
+        room(project).deleteIfExists();
     }
 }

@@ -7,7 +7,6 @@ import io.synap.client.queue.Nack;
 import io.synap.client.queue.QueueStats;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.Duration;
@@ -119,10 +118,9 @@ final class ChannelDeliveryWorker {
 
     /** Empty while its project is deleted. */
     private Optional<NotificationChannel> channel() {
-        return store.catalogue()
-                .find(MetadataStore.PROJECTS, project, "")
-                .filter(found -> found.deletedMillis() == 0)
-                .flatMap(found -> store.catalogue().find(NotificationChannel.KIND, project, id));
+        return store.catalogue().isPresent(project)
+                ? store.catalogue().find(NotificationChannel.KIND, project, id)
+                : Optional.empty();
     }
 
     private void deliver(Delivery<byte[]> delivery) throws InterruptedException {

@@ -12,7 +12,6 @@ import static io.synap.logs.descriptor.LogFields.ID;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.queue.QueueStats;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -20,10 +19,10 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -133,10 +132,10 @@ final class NotificationChannelCommands {
 
     private void openRoom(ExtensionRequest.Caller caller, String room) {
         caller.requireTargetRoom(Permission.WRITE, room);
-        BlockingRooms<String> rooms = store.client().rooms().blocking();
-        if (!ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.info(room))) {
+        RoomHandle target = new RoomHandle(store.client(), room);
+        if (target.infoIfExists().isEmpty()) {
             caller.requireTargetRoom(Permission.CONFIGURE, room);
-            rooms.getOrCreate(room, RoomSettings.unchanged().keepEvents(ROOM_EVENTS));
+            target.getOrCreate(RoomSettings.unchanged().keepEvents(ROOM_EVENTS));
         }
     }
 

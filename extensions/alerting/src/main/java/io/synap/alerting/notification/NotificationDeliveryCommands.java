@@ -16,9 +16,9 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -118,13 +118,10 @@ final class NotificationDeliveryCommands {
     private Stream<Letter> letters(NotificationChannel channel) {
         Function<Optional<String>, DeadLetterPage> read =
                 cursor -> queues.deadLetters().list(channel.queue(), DeadLetterFilter.all(), PAGE_LETTERS, cursor);
-        return Stream.iterate(
-                        Optional.of(read.apply(Optional.empty())),
-                        Optional::isPresent,
-                        page -> page.map(DeadLetterPage::cursor)
-                                .filter(Optional::isPresent)
-                                .map(read))
-                .flatMap(page -> page.orElseThrow().letters().stream())
+        return StorageCalls.pages(
+                        read.apply(Optional.empty()),
+                        page -> page.cursor().map(Optional::of).map(read))
+                .flatMap(page -> page.letters().stream())
                 .map(Letter::of);
     }
 
@@ -134,7 +131,7 @@ final class NotificationDeliveryCommands {
             ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(letter);
             json.put("message_id", Long.toString(letter.messageId()));
             // Another request can have redriven it.
-            ProjectRooms.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {
+            StorageCalls.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {
                 byte[] body = queues.deadLetters()
                         .get(channel.queue(), letter.messageId())
                         .payload();

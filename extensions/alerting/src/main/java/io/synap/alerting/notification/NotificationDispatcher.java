@@ -10,6 +10,7 @@ import io.synap.client.room.BlockingRooms;
 import io.synap.client.transport.Durability;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
@@ -120,7 +121,7 @@ public final class NotificationDispatcher {
             byte[] body = SnakeCaseJson.write(notification);
             for (String id : origin.channels()) {
                 restoreQueue(origin.project(), id);
-                if (ProjectRooms.unless(
+                if (StorageCalls.unless(
                         ErrorCode.QUEUE_NOT_FOUND,
                         () -> queues.publish(NotificationChannel.queue(origin.project(), id), body, options))) {
                     deliveryWorker(origin.project(), id).wake();
@@ -166,12 +167,10 @@ public final class NotificationDispatcher {
 
     /** Creates the queue of a channel again if a client has deleted it. */
     void restoreQueue(String project, String id) {
-        if (!ProjectRooms.unless(
+        if (!StorageCalls.unless(
                 ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queue(project, id)))) {
-            var _ = catalogue.exclusively(() -> {
-                catalogue.find(NotificationChannel.KIND, project, id).ifPresent(this::save);
-                return true;
-            });
+            catalogue.runExclusively(
+                    () -> catalogue.find(NotificationChannel.KIND, project, id).ifPresent(this::save));
         }
     }
 
@@ -180,10 +179,9 @@ public final class NotificationDispatcher {
             Optional.ofNullable(deliveryWorkers.remove(channel.queue())).ifPresent(ChannelDeliveryWorker::close);
         }
         // Between the two steps, restoreQueue would create a queue that nothing deletes.
-        var _ = catalogue.exclusively(() -> {
-            ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
+        catalogue.runExclusively(() -> {
+            StorageCalls.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
             catalogue.remove(NotificationChannel.KIND, channel.project(), channel.id());
-            return true;
         });
     }
 

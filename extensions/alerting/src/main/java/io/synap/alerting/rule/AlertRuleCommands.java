@@ -10,7 +10,6 @@ import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -132,9 +131,7 @@ final class AlertRuleCommands {
         }
         ProjectRooms rooms = store.rooms(request.project());
         AlertRule rule = before.with(
-                request,
-                store.clock().millis(),
-                rooms.rooms().info(rooms.records()).nextOffset());
+                request, store.clock().millis(), rooms.records().info().nextOffset());
         rule.origin().channels().forEach(id -> channels.require(request.project(), id));
         if (!rule.trigger().type().readsRecords()) {
             var _ = alerts.condition(rule);
@@ -148,12 +145,7 @@ final class AlertRuleCommands {
         try {
             saved = catalogue.exclusively(() -> {
                 AlertRule rule = changed(before.get(), request);
-                store.client()
-                        .rooms()
-                        .blocking()
-                        .getOrCreate(
-                                AlertRuleState.room(request.project()),
-                                RoomSettings.unchanged().compactByKey(true));
+                AlertRuleState.table(store, request.project()).create();
                 catalogue.put(AlertRule.KIND, request.project(), rule.id(), rule);
                 return rule;
             });

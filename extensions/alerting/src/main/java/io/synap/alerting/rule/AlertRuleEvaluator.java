@@ -6,10 +6,7 @@ import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.alerting.notification.NotificationDispatcher;
-import io.synap.client.codec.Codec;
-import io.synap.client.room.NewEvent;
-import io.synap.client.transport.Durability;
-import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
 import java.util.List;
@@ -29,7 +26,7 @@ final class AlertRuleEvaluator {
     private final AlertCounters counters;
     private final LogProjectStore store;
     private final NotificationDispatcher channels;
-    private final String room;
+    private final CompactedTable table;
 
     private AlertOrigin origin;
 
@@ -56,7 +53,7 @@ final class AlertRuleEvaluator {
         this.store = store;
         this.channels = channels;
         this.origin = origin;
-        this.room = AlertRuleState.room(origin.project());
+        this.table = AlertRuleState.table(store, origin.project());
     }
 
     /** Continues from a stored state, and sends what that had to send. */
@@ -188,13 +185,7 @@ final class AlertRuleEvaluator {
         List<RecordAlertCondition.Group> groups =
                 condition instanceof RecordAlertCondition counts ? counts.groups() : storedGroups;
         AlertRuleState state = new AlertRuleState(origin, sinceMillis, offset, groups, status, outbox);
-        storedAt = (outbox == null ? store.client() : store.client().durable(Durability.DISK))
-                .rooms(Codec.bytes())
-                .blocking()
-                .publish(
-                        room,
-                        NewEvent.of(SnakeCaseJson.write(state)).type("state").key(origin.id()))
-                .offset();
+        storedAt = (outbox == null ? table : table.durable()).put("state", origin.id(), state);
         storedMillis = store.clock().millis();
         storedOffset = offset;
     }
@@ -202,7 +193,7 @@ final class AlertRuleEvaluator {
     /** Removes the state of a deleted rule. */
     void remove() {
         if (storedAt >= 0) {
-            store.client().rooms().blocking().remove(room, storedAt);
+            table.remove(storedAt);
         }
     }
 }

@@ -3,11 +3,10 @@ package io.synap.alerting.rule;
 import io.synap.alerting.notification.AlertOrigin;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
-import io.synap.client.room.From;
-import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -52,17 +51,16 @@ record AlertRuleState(
         }
     }
 
-    /** It is compacted by the id of the rule. */
-    static String room(String project) {
-        return ReservedNames.PREFIX + "alerts:" + project;
+    /** Its keys are the ids of the rules. It exists from the first rule on. */
+    static CompactedTable table(LogProjectStore store, String project) {
+        return new ProjectRooms(store.client(), project).table("alerts");
     }
 
     /** None if the project has never had a rule. */
-    static void readAll(ProjectRooms rooms, ObjLongConsumer<AlertRuleState> withOffset) {
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND,
-                () -> rooms.events(room(rooms.project()), From.first())
-                        .forEach(event -> withOffset.accept(
-                                SnakeCaseJson.read(event.value(), AlertRuleState.class), event.offset())));
+    static void readAll(LogProjectStore store, String project, ObjLongConsumer<AlertRuleState> withOffset) {
+        table(store, project)
+                .scan()
+                .forEach(event ->
+                        withOffset.accept(SnakeCaseJson.read(event.value(), AlertRuleState.class), event.offset()));
     }
 }

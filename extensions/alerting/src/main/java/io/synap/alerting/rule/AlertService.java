@@ -9,8 +9,6 @@ import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
 import java.util.List;
@@ -119,9 +117,7 @@ public final class AlertService implements ExtensionService {
             run.stop();
             run.awaitStop();
         }
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND,
-                () -> store.client().rooms().blocking().delete(AlertRuleState.room(project)));
+        AlertRuleState.table(store, project).deleteIfExists();
         channels.forget(project);
     }
 
@@ -209,7 +205,8 @@ public final class AlertService implements ExtensionService {
                 .orElseGet(() -> {
                     Map<String, AlertRuleState.Status> stored = new HashMap<>();
                     AlertRuleState.readAll(
-                            store.rooms(project),
+                            store,
+                            project,
                             (state, offset) -> stored.put(state.origin().id(), state.status()));
                     return stored;
                 });

@@ -1,9 +1,9 @@
 package io.synap.alerting.rule;
 
 import io.synap.client.room.From;
-import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.query.records.LogRecordQuery;
@@ -44,14 +44,12 @@ final class CommittedRecordReader {
         this.rooms = rooms;
         // In this order: what has left the input is among the records.
         long now = store.clock().millis();
-        List<RoomEvent<byte[]>> waiting = rooms.rooms()
-                .read(rooms.input(), ReadOptions.from(From.first()).limit(1))
-                .events();
-        boolean hasBacklog = !waiting.isEmpty();
-        waitingId = hasBacklog ? waiting.getFirst().streamId() : null;
-        untilMillis = hasBacklog ? Math.min(now, ProjectRooms.receivedMillis(waiting.getFirst())) : now;
-        isRefusing = hasBacklog && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
-        records = rooms.rooms().info(rooms.records());
+        RoomEvent<byte[]> waiting = rooms.input().first(From.first()).orElse(null);
+        waitingId = waiting != null ? waiting.streamId() : null;
+        untilMillis = waiting != null ? Math.min(now, ProjectRooms.receivedMillis(waiting)) : now;
+        isRefusing =
+                waiting != null && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
+        records = rooms.records().info();
     }
 
     /** All lines that were received before this time are committed, and {@link #read} has passed them on. */
@@ -76,13 +74,13 @@ final class CommittedRecordReader {
     /** Emits at least one event if there is one. Returns false if {@code progress} has ended the reading. */
     boolean read(From from, Consumer<Event> reader, FilteredRecordScan.Progress progress) {
         LogRecordQuery all = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.MAPPER.createObjectNode());
-        Iterator<RoomEvent<byte[]>> events = rooms.events(rooms.records(), from).iterator();
+        Iterator<RoomEvent<byte[]>> events = rooms.records().events(from).iterator();
         for (boolean isFirst = true; events.hasNext(); isFirst = false) {
             RoomEvent<byte[]> event = events.next();
             long received =
                     Math.min(ProjectRooms.receivedMillis(event), store.clock().millis());
             if (event.offset() >= endOffset()
-                    || (waitingId != null && !ProjectRooms.isBefore(event.streamId(), waitingId))) {
+                    || (waitingId != null && !StreamIds.isBefore(event.streamId(), waitingId))) {
                 break;
             }
             if (!isFirst && !progress.goesOn(0)) {

@@ -7,7 +7,6 @@ import io.synap.client.room.From;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;
 import java.util.Comparator;
@@ -99,7 +98,7 @@ final class ProjectAlertEvaluator {
         long now = store.clock().millis();
         dueMillis.set(now + TURN_EVERY_MILLIS);
         try {
-            if (!closed && exists()) {
+            if (!closed && store.catalogue().isPresent(rooms.project())) {
                 awakeMillis = loaded && Math.abs(now - turnMillis) < PAUSE_MILLIS ? awakeMillis : now;
                 turnMillis = now;
                 dueMillis.accumulateAndGet(evaluate(now, groupsMax), Math::min);
@@ -118,13 +117,6 @@ final class ProjectAlertEvaluator {
         } finally {
             patterns.release(now);
         }
-    }
-
-    private boolean exists() {
-        return store.catalogue()
-                .find(MetadataStore.PROJECTS, rooms.project(), "")
-                .filter(project -> project.deletedMillis() == 0)
-                .isPresent();
     }
 
     private void unload() {
@@ -174,7 +166,7 @@ final class ProjectAlertEvaluator {
     /** Makes the runs match the metadata store, and returns its rules. */
     private Map<String, AlertRule> follow() {
         if (!loaded) {
-            AlertRuleState.readAll(rooms, (state, offset) -> {
+            AlertRuleState.readAll(store, rooms.project(), (state, offset) -> {
                 AlertRuleEvaluator run = new AlertRuleEvaluator(store, counters, channels, state.origin());
                 run.restore(state, offset);
                 runs.put(state.origin().id(), run);

@@ -157,12 +157,10 @@ public final class RequestReplayCommands {
                 var _ = new ReplayTargetAllowlist(settings).base(request.text(TARGET));
             }
         }
-        var _ = store.catalogue().exclusively(() -> {
-            RequestCapturePolicy policy = RequestCapturePolicy.of(
-                            store, store.catalogue().project(project).id())
-                    .changed(request);
+        store.catalogue().addToProject(project, () -> {
+            RequestCapturePolicy policy =
+                    RequestCapturePolicy.of(store, project).changed(request);
             store.catalogue().put(RequestCapturePolicy.KIND, project, "", policy);
-            return policy;
         });
         return settings(project);
     }

@@ -1,15 +1,13 @@
 package io.synap.monitoring.replay;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
-import io.synap.client.transport.Durability;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectDefinition;
@@ -119,7 +117,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
                 }
                 if (!events.isEmpty()
                         && (events.size() == Math.min(left, WRITE_EVENTS_MAX) || bytes >= WRITE_BYTES_MAX)) {
-                    durable().publishAll(prepare(project), events);
+                    prepare(project).durable().publishAll(events);
                     tally.count(counts -> counts.stored, events.size());
                     left -= events.size();
                     events = new ArrayList<>();
@@ -149,8 +147,8 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
                         .orElse(-1L));
     }
 
-    /** Creates the room or adjusts its retention, and returns its name. */
-    private String prepare(String project) {
+    /** Creates the room or adjusts its retention, and returns it. */
+    private RoomHandle prepare(String project) {
         ProjectRooms rooms = store.rooms(project);
         long ofProject = store.catalogue().project(project).retentionMillis();
         RoomSettings wanted = RoomSettings.unchanged()
@@ -159,28 +157,15 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
                 .keepFor(Duration.ofMillis(
                         Math.min(settings.retention().toMillis(), ofProject == 0 ? Long.MAX_VALUE : ofProject)))
                 .compactByKey(false);
-        if (!info(rooms).map(RoomInfo::settings).equals(Optional.of(wanted))) {
-            // Not after the removal of the project has started, which would leave the room behind.
-            var _ = store.catalogue()
-                    .exclusively(() -> store.rooms(project).rooms().getOrCreate(rooms.snapshots(), wanted));
+        if (!rooms.snapshots().infoIfExists().map(RoomInfo::settings).equals(Optional.of(wanted))) {
+            store.catalogue().addToProject(project, () -> rooms.snapshots().getOrCreate(wanted));
         }
         return rooms.snapshots();
     }
 
-    private static Optional<RoomInfo> info(ProjectRooms rooms) {
-        List<RoomInfo> found = new ArrayList<>();
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND, () -> found.add(rooms.rooms().info(rooms.snapshots())));
-        return found.stream().findFirst();
-    }
-
-    private BlockingRooms<byte[]> durable() {
-        return store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
-    }
-
     /** What a project keeps, and what has become of its captures in this process. */
     ObjectNode statistics(String project) {
-        Optional<RoomInfo> room = info(store.rooms(project));
+        Optional<RoomInfo> room = store.rooms(project).snapshots().infoIfExists();
         Tally tally = tally(project);
         return SnakeCaseJson.MAPPER
                 .createObjectNode()
@@ -196,10 +181,9 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
     /** The oldest first. */
     Stream<RequestSnapshot> all(String project) {
         ProjectRooms rooms = new ProjectRooms(store.client(), project);
-        return info(rooms).isEmpty()
-                ? Stream.of()
-                : ProjectRooms.events(rooms.rooms(), rooms.snapshots(), From.first(), READ_EVENTS_MAX)
-                        .map(event -> new RequestSnapshot(project, event));
+        return rooms.snapshots()
+                .scan(ReadOptions.from(From.first()).limit(READ_EVENTS_MAX), READ_EVENTS_MAX)
+                .map(event -> new RequestSnapshot(project, event));
     }
 
     /** @throws SynapException REQUEST_NOT_FOUND if it is no id */
@@ -216,8 +200,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
         ProjectRooms rooms = store.rooms(projectOf(id));
         String streamId = id.substring(rooms.project().length() + 1);
         ReadOptions one = ReadOptions.from(From.streamId(streamId)).limit(1);
-        return info(rooms).stream()
-                .flatMap(_ -> rooms.rooms().read(rooms.snapshots(), one).events().stream())
+        return rooms.snapshots().readIfExists(one).events().stream()
                 .filter(event -> event.streamId().equals(streamId))
                 .map(event -> new RequestSnapshot(rooms.project(), event))
                 .findFirst()
@@ -226,8 +209,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
 
     void remove(String id) {
         long offset = get(id).offset();
-        String room = store.rooms(projectOf(id)).snapshots();
-        if (!ProjectRooms.unless(ErrorCode.EVENT_NOT_FOUND, () -> durable().remove(room, offset))) {
+        if (!store.rooms(projectOf(id)).snapshots().durable().removeIfPresent(offset)) {
             throw notFound(id);
         }
     }

@@ -2,16 +2,14 @@ package io.synap.monitoring.request;
 
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
-import io.synap.client.transport.Durability;
 import io.synap.extension.http.HttpRequestRecord;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,12 +25,12 @@ public final class RequestRecordStore {
     private static final int PAGE_EVENTS = 16;
 
     private final LogProjectStore store;
-    private final BlockingRooms<byte[]> rooms;
+    private final RoomHandle room;
     private final String project;
 
     public RequestRecordStore(LogProjectStore store, String project) {
         this.store = store;
-        this.rooms = store.client().rooms(Codec.bytes()).blocking();
+        this.room = new RoomHandle(store.client(), ProjectRooms.REQUESTS + project);
         this.project = project;
     }
 
@@ -46,7 +44,7 @@ public final class RequestRecordStore {
     }
 
     public String name() {
-        return ProjectRooms.REQUESTS + project;
+        return room.name();
     }
 
     /** As {@link #appendBatches}, and returns when they are on disk. */
@@ -73,10 +71,9 @@ public final class RequestRecordStore {
         }
         // Under the lock, so that no room is created for a project that is being removed.
         store.catalogue()
-                .exclusively(() -> rooms.getOrCreate(
-                        name(), store.requestRetention(store.catalogue().project(project))));
-        SynapClient writer = durable ? store.client().durable(Durability.DISK) : store.client();
-        writer.rooms(Codec.bytes()).blocking().publishAll(name(), batches);
+                .exclusively(() -> room.getOrCreate(
+                        store.requestRetention(store.catalogue().project(project))));
+        (durable ? room.durable() : room).publishAll(batches);
         var _ = store.client().pubsub().publish(CHANNEL, project);
     }
 
@@ -91,11 +88,6 @@ public final class RequestRecordStore {
     }
 
     private List<RoomEvent<byte[]>> page(ReadOptions options) {
-        List<RoomEvent<byte[]>> events = new ArrayList<>();
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND,
-                () -> events.addAll(
-                        rooms.read(name(), options.limit(PAGE_EVENTS)).events()));
-        return events;
+        return room.readIfExists(options.limit(PAGE_EVENTS)).events();
     }
 }

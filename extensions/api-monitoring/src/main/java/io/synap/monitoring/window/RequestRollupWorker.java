@@ -185,7 +185,7 @@ public final class RequestRollupWorker {
     private RollupStep.Outcome step(String project) {
         stepping.lock();
         try {
-            return started && RollupQuery.exists(store, project)
+            return started && store.catalogue().isPresent(project)
                     ? new RollupStep(store, settings, counters, project, closing.millis()).run()
                     : RollupStep.Outcome.NONE;
         } finally {
@@ -200,7 +200,7 @@ public final class RequestRollupWorker {
     public Processed process() {
         Processed all = new Processed(0, 0, 0, 0);
         for (String project : RequestRecordStore.projects(store.client())) {
-            if (started && RollupQuery.exists(store, project)) {
+            if (started && store.catalogue().isPresent(project)) {
                 Processed one = process(project);
                 all = new Processed(
                         all.projects() + 1,

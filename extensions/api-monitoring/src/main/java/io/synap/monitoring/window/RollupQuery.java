@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.error.ErrorCode;
@@ -39,13 +38,6 @@ public final class RollupQuery {
         this.store = store;
         this.projects = projects;
         this.filter = filter;
-    }
-
-    static boolean exists(LogProjectStore store, String project) {
-        return store.catalogue()
-                .find(MetadataStore.PROJECTS, project, "")
-                .filter(found -> found.deletedMillis() == 0)
-                .isPresent();
     }
 
     /**

@@ -1,8 +1,6 @@
 package io.synap.monitoring.window;
 
-import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
@@ -10,6 +8,10 @@ import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Trim;
+import io.synap.extension.storage.CompactedTable;
+import io.synap.extension.storage.RoomHandle;
+import io.synap.extension.storage.StorageCalls;
+import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
@@ -49,22 +51,20 @@ final class RollupStore {
     record Snapshot(RollupCheckpoint progress, List<RollupWindow> open) {}
 
     private final LogProjectStore store;
-    private final BlockingRooms<byte[]> rooms;
     private final String project;
-    private final String openRoom;
+    private final CompactedTable openRoom;
 
     RollupStore(LogProjectStore store, String project) {
         this.store = store;
-        this.rooms = store.client().rooms(Codec.bytes()).blocking();
         this.project = project;
-        this.openRoom = ProjectRooms.windows("open", project);
+        this.openRoom = new CompactedTable(store.client(), ProjectRooms.windows("open", project));
     }
 
     /** By project, the rooms of the open windows that exist. One call serves all. */
     static Map<String, RoomInfo> openRooms(LogProjectStore store, List<String> projects) {
         String prefix = ProjectRooms.windows("open", "");
         Stream<RoomInfo> found = projects.size() == 1
-                ? new RollupStore(store, projects.getFirst()).info(prefix + projects.getFirst()).stream()
+                ? new RollupStore(store, projects.getFirst()).openRoom.infoIfExists().stream()
                 : store.client().rooms().blocking().list(prefix);
         Map<String, RoomInfo> all = new HashMap<>();
         found.forEach(room -> all.put(room.room().substring(prefix.length()), room));
@@ -72,19 +72,13 @@ final class RollupStore {
         return all;
     }
 
-    private String room(RollupResolution level) {
-        return ProjectRooms.windows(level.text(), project);
-    }
-
-    private Optional<RoomInfo> info(String room) {
-        List<RoomInfo> found = new ArrayList<>();
-        ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> found.add(rooms.info(room)));
-        return found.stream().findAny();
+    private RoomHandle room(RollupResolution level) {
+        return new RoomHandle(store.client(), ProjectRooms.windows(level.text(), project));
     }
 
     /** The room of the records. */
     Optional<RoomInfo> input() {
-        return info(ProjectRooms.REQUESTS + project);
+        return new RoomHandle(store.client(), ProjectRooms.REQUESTS + project).infoIfExists();
     }
 
     RollupCheckpoint progress() {
@@ -93,18 +87,16 @@ final class RollupStore {
 
     Snapshot snapshot(Predicate<RollupCheckpoint.Open> wanted) {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-            if (info(openRoom).filter(room -> room.entriesAdded() > 0).isEmpty()) {
+            if (openRoom.infoIfExists().filter(room -> room.entriesAdded() > 0).isEmpty()) {
                 return new Snapshot(RollupCheckpoint.NONE, List.of());
             }
             try {
-                List<RoomEvent<byte[]>> last = rooms.read(
-                                openRoom, ReadOptions.from(From.last()).limit(1))
-                        .events();
-                if (last.isEmpty() || !last.getFirst().type().orElse("").equals(PROGRESS)) {
+                RoomEvent<byte[]> last = openRoom.first(From.last()).orElse(null);
+                if (last == null || !last.type().orElse("").equals(PROGRESS)) {
                     continue;
                 }
-                RollupCheckpoint progress = SnakeCaseJson.read(last.getFirst().value(), RollupCheckpoint.class)
-                        .at(last.getFirst().offset());
+                RollupCheckpoint progress =
+                        SnakeCaseJson.read(last.value(), RollupCheckpoint.class).at(last.offset());
                 return new Snapshot(
                         progress,
                         progress.open().stream().filter(wanted).map(this::read).toList());
@@ -119,7 +111,7 @@ final class RollupStore {
 
     RollupWindow read(RollupCheckpoint.Open open) {
         return RollupWindow.decode(
-                project, open.span(), rooms.get(openRoom, open.offset()).value());
+                project, open.span(), openRoom.get(open.offset()).value());
     }
 
     /**
@@ -130,18 +122,18 @@ final class RollupStore {
      */
     void commit(RollupCheckpoint before, Collection<RollupWindow> changed, RollupCheckpoint after) {
         if (before.commit() == 0) {
-            create(openRoom, RoomSettings.unchanged().compactByKey(true));
+            store.catalogue().addToProject(project, openRoom::create);
         }
         List<NewEvent<byte[]>> events = new ArrayList<>();
         for (RollupWindow each : changed) {
             String key = each.span().level().text() + "/" + each.span().startMs();
             events.add(NewEvent.of(each.encode()).type("window").key(key));
         }
-        events.add(NewEvent.of(SnakeCaseJson.write(after)).type(PROGRESS).key(PROGRESS));
+        events.add(CompactedTable.row(PROGRESS, after).type(PROGRESS));
         for (int i = 0; i < events.size(); i++) {
             events.set(i, events.get(i).streamId(after.commit() + "-" + i));
         }
-        long offset = rooms.publishAll(openRoom, events).getLast().offset();
+        long offset = openRoom.publishAll(events).getLast().offset();
         if (after.sealedMs() != before.sealedMs()) {
             removeSealed(before, after.at(offset), offset);
         }
@@ -150,7 +142,7 @@ final class RollupStore {
     private void removeSealed(RollupCheckpoint before, RollupCheckpoint after, long offset) {
         for (RollupCheckpoint.Open each : before.open()) {
             if (each.span().endMs() <= after.sealedMs()) {
-                ProjectRooms.unless(ErrorCode.EVENT_NOT_FOUND, () -> rooms.remove(openRoom, each.offset()));
+                openRoom.removeIfPresent(each.offset());
             }
         }
         // For those that a crash has left.
@@ -158,35 +150,28 @@ final class RollupStore {
                 .mapToLong(RollupCheckpoint.Open::offset)
                 .min()
                 .orElse(offset);
-        var _ = rooms.trim(openRoom, new Trim.BeforeOffset(first));
+        var _ = openRoom.trim(new Trim.BeforeOffset(first));
     }
 
     /** Stores a window that no longer changes, unless a writer has done that before a crash. */
     void seal(RollupWindow window, RollupSettings settings) {
         RollupResolution level = window.span().level();
-        create(room(level), retention(level, settings));
+        create(level, settings);
         NewEvent<byte[]> event = NewEvent.of(window.encode())
                 .type("window")
-                .field(AFTER, Long.toString(endMillis(level, rooms.info(room(level)))))
+                .field(AFTER, Long.toString(endMillis(level, room(level).info())))
                 .streamId(window.span().startMs() + "-1");
-        ProjectRooms.unless(ErrorCode.EVENT_ID_TOO_SMALL, () -> rooms.publish(room(level), event));
+        StorageCalls.unless(ErrorCode.EVENT_ID_TOO_SMALL, () -> room(level).publish(event));
     }
 
     private static long endMillis(RollupResolution level, RoomInfo room) {
-        return room.entriesAdded() == 0 ? 0 : ProjectRooms.part(room.lastStreamId(), 0) + level.millis;
+        return room.entriesAdded() == 0 ? 0 : StreamIds.millis(room.lastStreamId()) + level.millis;
     }
 
-    private RoomSettings retention(RollupResolution level, RollupSettings settings) {
+    private void create(RollupResolution level, RollupSettings settings) {
         RollupSettings.WindowRetention kept = level.kept(settings);
-        return RoomSettings.unchanged().keepFor(kept.age()).keepBytes(kept.bytes());
-    }
-
-    /** Under the lock, so that no room is created for a project that is being removed. */
-    private void create(String room, RoomSettings settings) {
-        store.catalogue().exclusively(() -> {
-            var _ = store.catalogue().project(project);
-            return rooms.getOrCreate(room, settings);
-        });
+        RoomSettings retention = RoomSettings.unchanged().keepFor(kept.age()).keepBytes(kept.bytes());
+        store.catalogue().addToProject(project, () -> room(level).getOrCreate(retention));
     }
 
     /**
@@ -194,25 +179,23 @@ final class RollupStore {
      * they were sealed. Returns how many it has removed.
      */
     long retain(RollupResolution level, RollupSettings settings) {
-        if (info(room(level)).isEmpty()) {
+        if (room(level).infoIfExists().isEmpty()) {
             return 0;
         }
-        create(room(level), retention(level, settings));
+        create(level, settings);
         long age = level.kept(settings).age().toMillis();
         long start = Math.max(0, store.clock().millis() - age - level.millis);
-        return rooms.trim(room(level), new Trim.BeforeStreamId(start + "-0"));
+        return room(level).trim(new Trim.BeforeStreamId(start + "-0"));
     }
 
     /** The retention has removed no window of this level from this time on. */
     long keptFromMillis(RollupResolution level) {
-        return info(room(level))
+        return room(level)
+                .infoIfExists()
                 .filter(room -> room.length() < room.entriesAdded())
-                .map(room -> rooms
-                        .read(room.room(), ReadOptions.from(From.first()).limit(1))
-                        .events()
-                        .stream()
+                .map(room -> room(level)
+                        .first(From.first())
                         .map(first -> Long.parseLong(first.fields().getOrDefault(AFTER, "0")))
-                        .findAny()
                         .orElse(endMillis(level, room)))
                 .orElse(0L);
     }
@@ -246,17 +229,14 @@ final class RollupStore {
     }
 
     private List<RoomEvent<byte[]>> before(RollupResolution level, long millis) {
-        List<RoomEvent<byte[]>> page = new ArrayList<>();
         ReadOptions options =
                 ReadOptions.backwardsFrom(From.streamId(millis + "-0")).limit(PAGE_EVENTS);
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND,
-                () -> page.addAll(rooms.read(room(level), options).events()));
-        page.removeIf(event -> start(event) >= millis);
-        return page;
+        return room(level).readIfExists(options).events().stream()
+                .filter(event -> start(event) < millis)
+                .toList();
     }
 
     private static long start(RoomEvent<byte[]> sealed) {
-        return ProjectRooms.part(sealed.streamId(), 0);
+        return StreamIds.millis(sealed.streamId());
     }
 }

@@ -1,4 +1,4 @@
-/** The names of the rooms and queues of extensions, and their memory budget. */
+/** The rooms and queues of extensions: their names, their memory budget, and blocking access to them. */
 @NullMarked
 package io.synap.extension.storage;
 

@@ -3,10 +3,9 @@ package io.synap.logs.assistant;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -44,10 +43,10 @@ final class PromptCache {
 
     Prepared get(AssistantQuery query, Supplier<Prepared> maker) {
         ProjectRooms rooms = store.rooms(query.project());
-        List<String> versions = Stream.of(rooms.analyses(), rooms.classes(), ProjectRooms.KNOWLEDGE)
-                .map(name -> version(rooms, name))
+        List<String> versions = Stream.of(rooms.analyses(), rooms.classes(), rooms.room(ProjectRooms.KNOWLEDGE))
+                .map(PromptCache::version)
                 .toList();
-        String state = version(rooms, rooms.state());
+        String state = version(rooms.state());
         CacheEntry kept = all.getIfPresent(query);
         if (kept == null
                 || !kept.versions().equals(versions)
@@ -66,12 +65,9 @@ final class PromptCache {
     }
 
     /** Empty if the room does not exist. */
-    private static String version(ProjectRooms rooms, String name) {
-        StringBuilder version = new StringBuilder();
-        var _ = ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> {
-            RoomInfo room = rooms.rooms().info(name);
-            version.append(room.epoch() + " " + room.nextOffset() + " " + room.length());
-        });
-        return version.toString();
+    private static String version(RoomHandle room) {
+        return room.infoIfExists()
+                .map(info -> info.epoch() + " " + info.nextOffset() + " " + info.length())
+                .orElse("");
     }
 }

@@ -69,7 +69,7 @@ final class ExportRecordReader {
 
     /** How many records of an analysis are no longer stored; empty if {@code goesOn} has ended the count. */
     OptionalLong missing(BooleanSupplier goesOn) {
-        RoomInfo room = rooms.rooms().info(rooms.records());
+        RoomInfo room = rooms.records().info();
         // A room of records starts with a mark, which is removed at once.
         if (room.entriesAdded() <= room.length() + 1
                 && UploadedFileMetadata.deletedIds(store.catalogue(), rooms.project())
@@ -91,7 +91,7 @@ final class ExportRecordReader {
         // What the retention removes between these two calls is no loss: the export starts after that.
         int starts = 0;
         do {
-            room = rooms.rooms().info(rooms.records());
+            room = rooms.records().info();
             page = page(room.firstOffset());
         } while (++starts < STARTS_MAX
                 && room.length() > 0
@@ -107,8 +107,7 @@ final class ExportRecordReader {
                 }
             }
             if (!page.more() || page.nextOffset().orElseThrow() >= room.nextOffset()) {
-                if (events != room.length()
-                        || rooms.rooms().info(rooms.records()).epoch() != room.epoch()) {
+                if (events != room.length() || rooms.records().info().epoch() != room.epoch()) {
                     throw removed();
                 }
                 return count;
@@ -125,8 +124,7 @@ final class ExportRecordReader {
     }
 
     private EventPage<byte[]> page(long offset) {
-        return rooms.rooms()
-                .read(rooms.records(), ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS));
+        return rooms.records().read(ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS));
     }
 
     private <E extends Exception> long read(RoomEvent<byte[]> event, long wanted, Reader<E> reader) throws E {

@@ -119,7 +119,7 @@ public final class LogIngester {
     /** Whether the worker is so far behind that nothing should be appended. */
     public boolean isBacklogFull() {
         boolean isFull = rooms.backlog().bytes() > store.settings().backlogBytesMax()
-                || store.capacity().freeBytes(rooms.input()) <= 0;
+                || store.capacity().freeBytes(rooms.input().name()) <= 0;
         if (isFull) {
             store.counters().throttled.increment();
         }

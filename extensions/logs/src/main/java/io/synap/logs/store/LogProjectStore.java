@@ -1,10 +1,9 @@
 package io.synap.logs.store;
 
 import io.synap.client.SynapClient;
-import io.synap.client.codec.Codec;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.storage.StorageBudget;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -70,10 +69,9 @@ public record LogProjectStore(
     public void save(LogProjectDefinition project) {
         new ProjectRooms(client, project.id())
                 .create(Duration.ofMillis(project.retentionMillis()), project.retentionBytes());
-        BlockingRooms<byte[]> rooms = client.rooms(Codec.bytes()).blocking();
-        String requests = ProjectRooms.REQUESTS + project.id();
-        if (ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.info(requests))) {
-            rooms.getOrCreate(requests, requestRetention(project));
+        RoomHandle requests = new RoomHandle(client, ProjectRooms.REQUESTS + project.id());
+        if (requests.infoIfExists().isPresent()) {
+            requests.getOrCreate(requestRetention(project));
         }
         catalogue.put(MetadataStore.PROJECTS, project.id(), "", project);
     }
@@ -93,7 +91,7 @@ public record LogProjectStore(
      */
     public void ensureProject(String id, boolean mayCreate) {
         checkId("project", id);
-        var _ = catalogue.exclusively(() -> {
+        catalogue.runExclusively(() -> {
             Optional<LogProjectDefinition> found = catalogue.find(MetadataStore.PROJECTS, id, "");
             if (found.isEmpty() && mayCreate) {
                 save(newProject(id));
@@ -105,7 +103,6 @@ public record LogProjectStore(
                                         ? "does not exist, and this client may not create it"
                                         : "is deleted"));
             }
-            return id;
         });
     }
 

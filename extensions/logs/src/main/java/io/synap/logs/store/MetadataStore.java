@@ -1,19 +1,14 @@
 package io.synap.logs.store;
 
 import io.synap.client.SynapClient;
-import io.synap.client.codec.Codec;
-import io.synap.client.error.SynapClientException;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomInfo;
-import io.synap.client.room.RoomSettings;
-import io.synap.client.transport.Durability;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -62,9 +57,7 @@ public final class MetadataStore {
         }
     }
 
-    private final String roomName;
-    private final BlockingRooms<byte[]> rooms;
-    private final BlockingRooms<byte[]> durable;
+    private final CompactedTable table;
     private final NavigableMap<String, Item> items = new TreeMap<>();
     private String lastStreamId = "";
     private long epoch;
@@ -76,25 +69,43 @@ public final class MetadataStore {
 
     /** A further one, without projects, for items that change too often to share the lock of the first. */
     public MetadataStore(SynapClient client, String roomName) {
-        this.roomName = roomName;
-        this.rooms = client.rooms(Codec.bytes()).blocking();
-        this.durable = client.durable(Durability.DISK).rooms(Codec.bytes()).blocking();
+        this.table = new CompactedTable(client, roomName);
     }
 
     /** The ids of all projects, without a copy of the metadata store. */
     public static List<String> projectIds(SynapClient client) {
-        List<String> ids = new ArrayList<>();
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND,
-                () -> ProjectRooms.events(client.rooms(Codec.bytes()).blocking(), ROOM, From.first())
-                        .filter(event -> event.type().orElse("").equals(PROJECTS.name()))
-                        .forEach(event -> ids.add(event.key().orElseThrow().split("/", -1)[1])));
-        return ids;
+        return new CompactedTable(client, ROOM)
+                .scan()
+                .filter(event -> event.type().orElse("").equals(PROJECTS.name()))
+                .map(event -> event.key().orElseThrow().split("/", -1)[1])
+                .toList();
     }
 
     /** Runs several calls without other changes between them. */
     public synchronized <T> T exclusively(Supplier<T> calls) {
         return calls.get();
+    }
+
+    /** The same for calls without a result. */
+    public synchronized void runExclusively(Runnable calls) {
+        calls.run();
+    }
+
+    /**
+     * Creates rooms or items of a project unless its removal has started, which would leave them behind.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    public synchronized void addToProject(String id, Runnable creation) {
+        var _ = project(id);
+        creation.run();
+    }
+
+    /** Whether a project exists and is not deleted. */
+    public boolean isPresent(String id) {
+        return find(PROJECTS, id, "")
+                .filter(project -> project.deletedMillis() == 0)
+                .isPresent();
     }
 
     /**
@@ -150,9 +161,9 @@ public final class MetadataStore {
                     ErrorCode.LIMIT_REACHED, "a server has at most " + ITEMS_MAX + " projects, sources and files");
         }
         if (epoch == 0) {
-            rooms.getOrCreate(roomName, RoomSettings.unchanged().compactByKey(true));
+            table.create();
         }
-        write(kind, key, value, "*");
+        remember(key, value, table.durable().put(kind.name(), key, value));
     }
 
     /**
@@ -164,23 +175,14 @@ public final class MetadataStore {
     public synchronized <T> Optional<T> replace(Kind<T> kind, String project, String id, UnaryOperator<T> change) {
         Optional<T> after = find(kind, project, id).map(change);
         after.ifPresent(value -> {
-            String next = ProjectRooms.part(lastStreamId, 0) + "-" + (ProjectRooms.part(lastStreamId, 1) + 1);
-            if (!ProjectRooms.unless(
-                    ErrorCode.EVENT_ID_TOO_SMALL, () -> write(kind, kind.key(project, id), value, next))) {
-                throw new SynapException(ErrorCode.OVERLOADED, "the leader has changed; try again");
-            }
+            String key = kind.key(project, id);
+            NewEvent<byte[]> row = CompactedTable.row(key, value).type(kind.name());
+            remember(key, value, table.durable().putAfter(lastStreamId, List.of(row)));
         });
         return after;
     }
 
-    private <T> void write(Kind<T> kind, String key, T value, String streamId) {
-        long offset = durable.publish(
-                        roomName,
-                        NewEvent.of(SnakeCaseJson.write(value))
-                                .type(kind.name())
-                                .key(key)
-                                .streamId(streamId))
-                .offset();
+    private void remember(String key, Object value, long offset) {
         items.put(key, new Item(offset, value));
         nextOffset = offset + 1;
     }
@@ -204,20 +206,15 @@ public final class MetadataStore {
     private void removeKey(String key) {
         Item item = items.get(key);
         if (item != null) {
-            durable.remove(roomName, item.offset);
+            table.durable().remove(item.offset);
             items.remove(key);
         }
     }
 
     /** Reads the room again if it differs from the copy: on a replica, or after a write with an unknown outcome. */
     private void refresh() {
-        RoomInfo room;
-        try {
-            room = rooms.info(roomName);
-        } catch (SynapClientException failed) {
-            if (!failed.is(ErrorCode.ROOM_NOT_FOUND)) {
-                throw failed;
-            }
+        RoomInfo room = table.infoIfExists().orElse(null);
+        if (room == null) {
             items.clear();
             epoch = 0;
             return;
@@ -226,7 +223,7 @@ public final class MetadataStore {
         if (room.epoch() != epoch || room.nextOffset() != nextOffset || room.length() != items.size()) {
             epoch = 0;
             items.clear();
-            ProjectRooms.events(rooms, roomName, From.first())
+            table.events(From.first())
                     .forEach(event -> items.put(event.key().orElse(""), new Item(event.offset(), event.value())));
             epoch = room.epoch();
             nextOffset = room.nextOffset();

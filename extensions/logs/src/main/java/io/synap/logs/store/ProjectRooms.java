@@ -1,10 +1,6 @@
 package io.synap.logs.store;
 
 import io.synap.client.SynapClient;
-import io.synap.client.codec.Codec;
-import io.synap.client.error.SynapClientException;
-import io.synap.client.room.BlockingRooms;
-import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.PublishedEvent;
@@ -13,8 +9,11 @@ import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Trim;
-import io.synap.client.transport.Durability;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.RoomHandle;
+import io.synap.extension.storage.StorageCalls;
+import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -38,7 +37,7 @@ import java.util.stream.Stream;
  * the {@link LogRecord}s of each batch, with the stream id of that batch. The <em>state</em> is compacted, and has the
  * patterns, the {@link LogSourceProgress}s and, as its last event, the {@link ProjectCheckpoint}.
  */
-public final class ProjectRooms {
+public record ProjectRooms(SynapClient client, String project) {
 
     public static final String INPUT = ReservedNames.PREFIX + "input:";
     public static final String RECORDS = ReservedNames.PREFIX + "records:";
@@ -56,61 +55,50 @@ public final class ProjectRooms {
     public static final String SOURCE = "source";
     public static final String CHECKPOINT = "checkpoint";
 
-    private static final int PAGE_EVENTS = 200;
-
-    private final SynapClient client;
-    private final BlockingRooms<byte[]> rooms;
-    private final String project;
-
-    public ProjectRooms(SynapClient client, String project) {
-        this.client = client;
-        this.rooms = client.rooms(Codec.bytes()).blocking();
-        this.project = project;
+    public RoomHandle input() {
+        return room(INPUT + project);
     }
 
-    public String project() {
-        return project;
+    public RoomHandle records() {
+        return room(RECORDS + project);
     }
 
-    /** For what this class has no method. */
-    public BlockingRooms<byte[]> rooms() {
-        return rooms;
-    }
-
-    public String input() {
-        return INPUT + project;
-    }
-
-    public String records() {
-        return RECORDS + project;
-    }
-
-    public String state() {
-        return ReservedNames.PREFIX + "state:" + project;
+    public CompactedTable state() {
+        return table("state");
     }
 
     /** A further room, of a project that has rules or corrections for the classes of its patterns. */
-    public String classes() {
-        return ReservedNames.PREFIX + "classes:" + project;
+    public CompactedTable classes() {
+        return table("classes");
     }
 
     /** It exists from the first snapshot of a request on. */
-    public String snapshots() {
-        return ReservedNames.PREFIX + "snapshots:" + project;
+    public RoomHandle snapshots() {
+        return room(ReservedNames.PREFIX + "snapshots:" + project);
     }
 
     /** It exists from the first ticket on. */
-    public String tickets() {
-        return ReservedNames.PREFIX + "tickets:" + project;
+    public CompactedTable tickets() {
+        return table("tickets");
     }
 
     /** It exists from the first analysis on, as does {@link #results}. */
-    public String analyses() {
-        return ReservedNames.PREFIX + "analyses:" + project;
+    public CompactedTable analyses() {
+        return table("analyses");
     }
 
-    public String results() {
-        return ReservedNames.PREFIX + "results:" + project;
+    public CompactedTable results() {
+        return table("results");
+    }
+
+    /** The project's table with this reserved name. */
+    public CompactedTable table(String name) {
+        return new CompactedTable(client, ReservedNames.PREFIX + name + ":" + project);
+    }
+
+    /** Any room, by its full name. */
+    public RoomHandle room(String name) {
+        return new RoomHandle(client, name);
     }
 
     /** @param level {@code open}, {@code minute}, {@code hour} or {@code day}; each room exists from its first window on */
@@ -120,19 +108,19 @@ public final class ProjectRooms {
 
     /** Creates the rooms, or changes how many records are kept; 0 is no limit. */
     public void create(Duration age, long bytes) {
-        rooms.getOrCreate(state(), RoomSettings.unchanged().compactByKey(true));
-        rooms.getOrCreate(records(), RoomSettings.unchanged().keepFor(age).keepBytes(bytes));
-        if (rooms.getOrCreate(input())) {
+        state().create();
+        records().getOrCreate(RoomSettings.unchanged().keepFor(age).keepBytes(bytes));
+        if (input().getOrCreate(RoomSettings.unchanged())) {
             // The rooms start at a stream id of this moment, so they refuse a worker of an earlier project with this
             // id. The trim removes what such a worker has written since they were created.
             String start = "*";
-            for (String room : List.of(input(), records(), state())) {
+            for (RoomHandle room : List.of(input(), records(), state())) {
                 NewEvent<byte[]> mark =
                         NewEvent.of(SnakeCaseJson.write(ProjectCheckpoint.NONE)).streamId(start);
-                PublishedEvent published = rooms.publish(room, mark);
-                var _ = rooms.trim(room, new Trim.BeforeOffset(published.offset()));
+                PublishedEvent published = room.publish(mark);
+                var _ = room.trim(new Trim.BeforeOffset(published.offset()));
                 // Not by the trim, which a reader from offset 0 would see as a gap.
-                rooms.remove(room, published.offset());
+                room.remove(published.offset());
                 start = published.streamId();
             }
         }
@@ -140,52 +128,18 @@ public final class ProjectRooms {
 
     /** Deletes those rooms that exist. */
     public void delete() {
-        for (String room : List.of(
-                input(),
-                records(),
-                state(),
-                analyses(),
-                results(),
-                tickets(),
-                classes(),
-                snapshots(),
-                REQUESTS + project)) {
-            unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(room));
-        }
+        List.of(input(), records(), state(), analyses(), results(), tickets(), classes(), snapshots())
+                .forEach(RoomHandle::deleteIfExists);
+        room(REQUESTS + project).deleteIfExists();
         for (String level : List.of("open", "minute", "hour", "day")) {
-            unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(windows(level, project)));
-        }
-    }
-
-    /** Makes calls for which one error means that there is nothing to do. Returns false after that error. */
-    public static boolean unless(ErrorCode harmless, Runnable calls) {
-        try {
-            calls.run();
-            return true;
-        } catch (SynapClientException failed) {
-            if (!failed.is(harmless)) {
-                throw failed;
-            }
-            return false;
+            room(windows(level, project)).deleteIfExists();
         }
     }
 
     /** When the lines of an event of the input or of the records were received. */
     public static long receivedMillis(RoomEvent<byte[]> event) {
         String received = event.fields().get(LogRecord.RECEIVED);
-        return received == null
-                ? Long.parseLong(event.streamId(), 0, event.streamId().indexOf('-'), 10)
-                : Long.parseLong(received);
-    }
-
-    public static boolean isBefore(String streamId, String other) {
-        int byTime = Long.compare(part(streamId, 0), part(other, 0));
-        return byTime == 0 ? part(streamId, 1) < part(other, 1) : byTime < 0;
-    }
-
-    /** The time (0) or the sequence number (1) of a stream id. */
-    public static long part(String streamId, int index) {
-        return Long.parseLong(streamId.split("-", -1)[index]);
+        return received == null ? StreamIds.millis(event.streamId()) : Long.parseLong(received);
     }
 
     /**
@@ -194,12 +148,8 @@ public final class ProjectRooms {
      * @param durable whether to return only when they and all earlier events are on disk
      */
     public long append(List<NewEvent<byte[]>> events, boolean durable) {
-        SynapClient writer = durable ? client.durable(Durability.DISK) : client;
-        long offset = writer.rooms(Codec.bytes())
-                .blocking()
-                .publishAll(input(), events)
-                .getLast()
-                .offset();
+        RoomHandle writer = durable ? input().durable() : input();
+        long offset = writer.publishAll(events).getLast().offset();
         // Workers also look for input regularly, so this message may be lost.
         var _ = client.pubsub().publish(CHANNEL, project);
         return offset;
@@ -229,20 +179,19 @@ public final class ProjectRooms {
     public ProjectCheckpoint awaitCheckpoint(Predicate<ProjectCheckpoint> wanted, Duration wait) {
         long deadline = System.nanoTime() + wait.toNanos();
         while (true) {
-            long next = rooms.info(state()).nextOffset();
+            long next = state().info().nextOffset();
             ProjectCheckpoint checkpoint = checkpoint();
             Duration left = Duration.ofMillis((deadline - System.nanoTime()) / 1_000_000);
             if (wanted.test(checkpoint) || !left.isPositive()) {
                 return checkpoint;
             }
-            var _ = rooms.read(
-                    state(), ReadOptions.from(From.offset(next)).limit(1).waitFor(left));
+            var _ = state().read(ReadOptions.from(From.offset(next)).limit(1).waitFor(left));
         }
     }
 
     /** The input that is not committed: its events and their compressed bytes. */
     public RoomInfo backlog() {
-        return rooms.info(input());
+        return input().info();
     }
 
     public ProjectCheckpoint checkpoint() {
@@ -257,7 +206,7 @@ public final class ProjectRooms {
     }
 
     private Optional<RoomEvent<byte[]>> checkpointFrom(From from) {
-        return events(state(), from)
+        return state().events(from)
                 .filter(event -> event.type().orElse("").equals(CHECKPOINT))
                 .findFirst();
     }
@@ -272,7 +221,7 @@ public final class ProjectRooms {
 
     /** Those of them that are among the latest events of the state. */
     public Stream<RoomEvent<byte[]>> latestPatterns(int events) {
-        return patterns(From.offset(Math.max(0, rooms.info(state()).nextOffset() - events)));
+        return patterns(From.offset(Math.max(0, state().info().nextOffset() - events)));
     }
 
     /** The states of the sources and files that have delivered something, by id. */
@@ -284,9 +233,9 @@ public final class ProjectRooms {
             isMissing = false;
             for (long offset : sourceOffsets()) {
                 if (tried.add(offset)) {
-                    isMissing |= !unless(ErrorCode.EVENT_NOT_FOUND, () -> {
+                    isMissing |= !StorageCalls.unless(ErrorCode.EVENT_NOT_FOUND, () -> {
                         LogSourceProgress found =
-                                SnakeCaseJson.read(rooms.get(state(), offset).value(), LogSourceProgress.class);
+                                SnakeCaseJson.read(state().get(offset).value(), LogSourceProgress.class);
                         all.put(found.source(), found.withoutParsers());
                     });
                 }
@@ -311,7 +260,7 @@ public final class ProjectRooms {
     public String position(String source) {
         // The input first: what leaves it meanwhile is in the state then.
         List<String> waiting = new ArrayList<>();
-        events(input(), From.first())
+        input().events(From.first())
                 .filter(event -> RawLineBatch.sourceOf(event).equals(source))
                 .map(RawLineBatch::positionOf)
                 .filter(Objects::nonNull)
@@ -323,32 +272,7 @@ public final class ProjectRooms {
 
     private Stream<RoomEvent<byte[]>> patterns(From from) {
         ProjectCheckpoint last = checkpoint();
-        return events(state(), from)
+        return state().events(from)
                 .filter(event -> event.type().orElse("").equals(PATTERN) && !last.isObsolete(event.offset()));
-    }
-
-    /** The events of a room from a position to its end, read page by page. */
-    public Stream<RoomEvent<byte[]>> events(String room, From from) {
-        return events(rooms, room, from);
-    }
-
-    public static Stream<RoomEvent<byte[]>> events(BlockingRooms<byte[]> rooms, String room, From from) {
-        return events(rooms, room, from, PAGE_EVENTS);
-    }
-
-    /** @param limit the events of a page, which is on the heap as a whole */
-    public static Stream<RoomEvent<byte[]>> events(BlockingRooms<byte[]> rooms, String room, From from, int limit) {
-        return Stream.iterate(
-                        Optional.of(rooms.read(room, ReadOptions.from(from).limit(limit))),
-                        Optional::isPresent,
-                        before -> before.filter(EventPage::more).map(page -> after(rooms, room, page, limit)))
-                .flatMap(page -> page.orElseThrow().events().stream());
-    }
-
-    private static EventPage<byte[]> after(
-            BlockingRooms<byte[]> rooms, String room, EventPage<byte[]> page, int limit) {
-        return rooms.read(
-                room,
-                ReadOptions.from(From.offset(page.nextOffset().orElseThrow())).limit(limit));
     }
 }

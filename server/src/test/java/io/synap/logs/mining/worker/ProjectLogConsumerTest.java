@@ -70,10 +70,12 @@ class ProjectLogConsumerTest {
     }
 
     private static void deleteRooms() {
-        rooms.rooms()
+        rooms.client()
+                .rooms()
+                .blocking()
                 .list(ReservedNames.PREFIX)
                 .toList()
-                .forEach(room -> rooms.rooms().forceDelete(room.room()));
+                .forEach(room -> rooms.client().rooms().blocking().forceDelete(room.room()));
     }
 
     @BeforeEach
@@ -85,15 +87,17 @@ class ProjectLogConsumerTest {
     @Test
     void projectThatIsCreatedAgainDropsWhatALateWorkerWritesMeanwhile() {
         deleteRooms();
-        for (String room : List.of(rooms.state(), rooms.records())) {
-            rooms.rooms().getOrCreate(room, RoomSettings.unchanged().compactByKey(room.equals(rooms.state())));
-            rooms.rooms().publish(room, NewEvent.of(new byte[1]).streamId("1-0"));
+        for (String room : List.of(rooms.state().name(), rooms.records().name())) {
+            rooms.room(room)
+                    .getOrCreate(RoomSettings.unchanged()
+                            .compactByKey(room.equals(rooms.state().name())));
+            rooms.room(room).publish(NewEvent.of(new byte[1]).streamId("1-0"));
         }
 
         rooms.create(Duration.ZERO, 0);
 
-        assertThat(rooms.events(rooms.records(), From.first())).isEmpty();
-        assertThat(rooms.events(rooms.state(), From.first())).isEmpty();
+        assertThat(rooms.records().events(From.first())).isEmpty();
+        assertThat(rooms.state().events(From.first())).isEmpty();
     }
 
     @Test
@@ -153,7 +157,7 @@ class ProjectLogConsumerTest {
         long kept = rooms.checkpoint().patterns();
         assertThat(rooms.checkpoint().evictedPatterns()).isGreaterThan(1000).isEqualTo(6000 - kept);
         assertThat(rooms.patterns().count()).isEqualTo(kept);
-        assertThat(rooms.rooms().info(rooms.state()).length())
+        assertThat(rooms.state().info().length())
                 .as("with the source and the checkpoint")
                 .isEqualTo(kept + 2);
     }
@@ -225,7 +229,7 @@ class ProjectLogConsumerTest {
     void readerFindsTheCheckpointAlsoIfItIsNotTheLastEvent() {
         send("app", List.of("a line"));
         finish(consumer(MEMORY));
-        rooms.rooms().publish(rooms.state(), NewEvent.of("{}".getBytes(UTF_8)).type(ProjectRooms.PATTERN));
+        rooms.state().publish(NewEvent.of("{}".getBytes(UTF_8)).type(ProjectRooms.PATTERN));
 
         assertThat(rooms.checkpoint().lines()).isOne();
         assertThat(rooms.sources()).containsOnlyKeys("app");
@@ -297,7 +301,8 @@ class ProjectLogConsumerTest {
     }
 
     private List<String> bodies() {
-        return rooms.events(rooms.records(), From.first())
+        return rooms.records()
+                .events(From.first())
                 .flatMap(event -> LogRecord.decode(event.value()).stream())
                 .map(each -> each.entry().body())
                 .toList();

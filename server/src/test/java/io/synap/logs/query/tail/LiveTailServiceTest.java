@@ -45,12 +45,12 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
     @ValueSource(booleans = {false, true})
     void aSlowQueryLetsOtherWorkRunAndLosesNothing(boolean isPast) throws InterruptedException {
         ProjectRooms rooms = server.store().rooms(project);
-        var before = rooms.rooms().info(rooms.records());
+        var before = rooms.records().info();
         server.post("/api/v1/projects/" + project + "/logs", "INFO a\nINFO b\nINFO c\nINFO d\n")
                 .ok();
         Eventually.until(
                 () -> server.get("/api/v1/projects/" + project + "/logs").text().contains("INFO d"));
-        long start = (isPast ? rooms.rooms().info(rooms.records()) : before).nextOffset();
+        long start = (isPast ? rooms.records().info() : before).nextOffset();
         List<String> order = isPast ? List.of("d", "c", "b", "a") : List.of("a", "b", "c", "d");
         List<String> steps = new CopyOnWriteArrayList<>();
 
@@ -86,12 +86,12 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
     @Test
     void largeBatchesDoNotWaitOnTheHeapAndAreReadAgain() throws InterruptedException {
         ProjectRooms rooms = server.store().rooms(project);
-        var records = rooms.rooms().info(rooms.records());
+        var records = rooms.records().info();
         byte[] noise = new byte[45_000];
         new Random(1).nextBytes(noise);
         String line = Base64.getEncoder().encodeToString(noise) + "\n";
         server.post("/api/v1/projects/" + project + "/logs", line.repeat(2)).ok();
-        Eventually.until(() -> rooms.rooms().info(rooms.records()).length() == 2);
+        Eventually.until(() -> rooms.records().info().length() == 2);
         long first = records.nextOffset();
         long firstCheck = System.nanoTime() + LiveTailSubscription.CHECK_PAUSE.toNanos();
 

@@ -233,7 +233,7 @@ class AlertChannelsTest {
         assertThat(SERVER.delete(other.path + "/channels/room").code()).isEqualTo("CHANNEL_REFUSED");
 
         other.close();
-        assertThat(other.rooms.rooms().list("{logs}:").map(RoomInfo::room))
+        assertThat(other.rooms.client().rooms().blocking().list("{logs}:").map(RoomInfo::room))
                 .noneMatch(name -> name.endsWith(":" + other.id));
         assertThatThrownBy(
                         () -> SERVER.client().queues().blocking().stats("{logs}:notifications:" + other.id + ":room"))

@@ -88,7 +88,8 @@ public final class AlertFixture implements AutoCloseable {
     /** All that the room has, when the queue of its channel is empty. */
     List<JsonNode> notifications() {
         Eventually.untilAskingRarely(() -> get("/channels/room").path("waiting").asLong() == 0);
-        return rooms.events(room, From.first())
+        return rooms.room(room)
+                .events(From.first())
                 .map(event -> SnakeCaseJson.read(event.value(), JsonNode.class))
                 .toList();
     }

@@ -306,7 +306,7 @@ class AlertRulesTest {
         SERVER.delete(project.path + "/rules/r").ok();
         project.evaluate();
         assertThat(project.told()).containsExactly("firing", "resolved", "firing", "resolved");
-        assertThat(project.rooms.rooms().info("{logs}:alerts:" + project.id).length())
+        assertThat(project.rooms.room("{logs}:alerts:" + project.id).info().length())
                 .isZero();
     }
 
@@ -329,14 +329,14 @@ class AlertRulesTest {
         AlertFixture.runtime().get(AlertService.class).stop();
         String states = "{logs}:alerts:" + project.id;
         RoomEvent<byte[]> decided =
-                project.rooms.events(states, From.first()).findFirst().orElseThrow();
+                project.rooms.room(states).events(From.first()).findFirst().orElseThrow();
         queues.create(queue, QueueSettings.none().maxBytes(0));
         project.pause(Duration.ZERO);
         assertThat(project.told()).containsExactly("firing");
 
         // As if the server had ended just after the sending.
         AlertFixture.runtime().get(AlertService.class).stop();
-        project.rooms.rooms().publish(states, NewEvent.of(decided.value()).key("r"));
+        project.rooms.room(states).publish(NewEvent.of(decided.value()).key("r"));
         project.pause(Duration.ZERO);
         project.pass(20);
         assertThat(project.notifications())

@@ -75,11 +75,8 @@ class ExportTest {
 
     private void removeOldest(long events) {
         ProjectRooms rooms = server.store().rooms(analyses.project());
-        var _ = rooms.rooms()
-                .trim(
-                        rooms.records(),
-                        new Trim.BeforeOffset(
-                                rooms.rooms().info(rooms.records()).firstOffset() + events));
+        var _ = rooms.records()
+                .trim(new Trim.BeforeOffset(rooms.records().info().firstOffset() + events));
     }
 
     private String eventsOf(String request, String type) {
@@ -280,7 +277,7 @@ class ExportTest {
         ProjectRooms rooms = server.store().rooms(analyses.project());
         byte[] event = LogRecord.encode(List.of(new LogRecord(ParsedLogEntry.unparsed("a".repeat(2000)), "", "")));
         for (int i = 0; i < 500; i++) {
-            var _ = rooms.rooms().publish(rooms.records(), NewEvent.of(event).type(LogRecord.TYPE));
+            var _ = rooms.records().publish(NewEvent.of(event).type(LogRecord.TYPE));
         }
         String request = "losing-" + analyses.project();
         // 100 MB are more than all buffers take, so the server waits for this client.
@@ -315,7 +312,8 @@ class ExportTest {
         assertThat(eventsOf(request, "export.completed")).contains("\"rows\":60", "\"format\":\"json\"");
         ProjectRooms rooms = server.store().rooms(analyses.project());
         Eventually.until(() -> server.get("/api/v1/streams/synap-audit/events").status() == 200
-                && rooms.events("synap-audit", From.first())
+                && rooms.room("synap-audit")
+                        .events(From.first())
                         .filter(each -> each.type().orElse("").equals("export.completed"))
                         .anyMatch(each -> new String(each.value(), UTF_8).contains("\"" + analyses.project() + "\"")));
     }

@@ -112,10 +112,9 @@ class IndexRecoveryTest {
             project.upload("before");
             project.await(1);
             ProjectRooms rooms = server.store().rooms(project.project());
-            Instant created = rooms.rooms().info(rooms.records()).created();
+            Instant created = rooms.records().info().created();
             clock.advance(Duration.ofHours(1));
-            Eventually.untilAskingRarely(
-                    () -> rooms.rooms().info(rooms.records()).created().isAfter(created.plusSeconds(1)));
+            Eventually.untilAskingRarely(() -> rooms.records().info().created().isAfter(created.plusSeconds(1)));
             project.upload("after");
             project.await(2);
             assertThat(server.store().counters().indexed.sum()).isEqualTo(2);

@@ -69,7 +69,8 @@ class LogSourcesTest {
 
     private List<ParsedLogEntry> entries() {
         ProjectRooms rooms = server.store().rooms(project);
-        return rooms.events(rooms.records(), From.first())
+        return rooms.records()
+                .events(From.first())
                 .flatMap(event -> LogRecord.decode(event.value()).stream())
                 .map(LogRecord::entry)
                 .toList();

@@ -54,7 +54,7 @@ class LogTailTest {
     }
 
     private void awaitBatches(int count) {
-        Eventually.until(() -> rooms.rooms().info(rooms.records()).length() >= count);
+        Eventually.until(() -> rooms.records().info().length() >= count);
     }
 
     /** The data of each event. */
@@ -118,7 +118,7 @@ class LogTailTest {
         send("one", "two");
         String inside = cursor(events.next());
         String behind = cursor(events.next());
-        rooms.rooms().trim(rooms.records(), new Trim.KeepEvents(0));
+        rooms.records().trim(new Trim.KeepEvents(0));
         send("three", "four");
 
         for (String cursor : List.of(inside, behind)) {
@@ -136,7 +136,7 @@ class LogTailTest {
         // More than a tail reads ahead.
         IntStream.range(0, 80).forEach(batch -> send("line " + batch));
         awaitBatches(80);
-        rooms.rooms().trim(rooms.records(), new Trim.KeepEvents(1));
+        rooms.records().trim(new Trim.KeepEvents(1));
 
         socket.ask("subscription.credit", "{'subscription':'t','credit':100}");
 
@@ -184,7 +184,7 @@ class LogTailTest {
                 IntStream.range(0, 20).mapToObj(i -> i + " " + "x".repeat(2000)).toList();
         send(lines.toArray(String[]::new));
         awaitBatches(1);
-        TailCursor start = new TailCursor(rooms.rooms().info(rooms.records()).epoch(), 0, 0);
+        TailCursor start = new TailCursor(rooms.records().info().epoch(), 0, 0);
         // The end of a time slice also cuts a batch short.
         TimingRetries.untilOnePasses(_ -> assertMemoryIsBounded(lines, start));
     }

@@ -150,7 +150,7 @@ class LokiTailTest {
         IntStream.range(0, 80).forEach(i -> project.push(Map.of("app", "bank"), List.of(project.entry(i, "open"))));
         project.await(370);
         ProjectRooms rooms = project.server.store().rooms(project.id);
-        rooms.rooms().trim(rooms.records(), new Trim.KeepEvents(1));
+        rooms.records().trim(new Trim.KeepEvents(1));
 
         client.opened.join().request(Long.MAX_VALUE);
 

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
+import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.ingest.LogIngester;
@@ -58,14 +58,18 @@ final class ProjectSeeder {
     /** Stores copies of the project's one analysis and its result, each with its own id and name. */
     private static JsonNode fill(AnalysisFixture analyses) {
         ProjectRooms project = analyses.server().store().rooms(analyses.project());
-        BlockingRooms<byte[]> rooms = project.rooms();
         ObjectNode state = SnakeCaseJson.read(
-                rooms.read(project.analyses(), From.first()).events().getFirst().value(), ObjectNode.class);
+                project.analyses()
+                        .read(ReadOptions.from(From.first()))
+                        .events()
+                        .getFirst()
+                        .value(),
+                ObjectNode.class);
         List<RoomEvent<byte[]>> result =
-                rooms.read(project.results(), From.first()).events();
+                project.results().read(ReadOptions.from(From.first())).events();
         for (int next = 0; next < ANALYSES; ) {
-            long offset = rooms.info(project.analyses()).nextOffset();
-            long resultOffset = rooms.info(project.results()).nextOffset();
+            long offset = project.analyses().info().nextOffset();
+            long resultOffset = project.results().info().nextOffset();
             List<NewEvent<byte[]>> states = new ArrayList<>();
             List<NewEvent<byte[]>> results = new ArrayList<>();
             for (; next < ANALYSES && states.size() < 100; next++) {
@@ -76,8 +80,8 @@ final class ProjectSeeder {
                 results.add(NewEvent.of(result.getFirst().value()).key(id));
                 results.add(NewEvent.of(result.getLast().value()).key(id + "/inventory"));
             }
-            rooms.publishAll(project.results(), results);
-            rooms.publishAll(project.analyses(), states);
+            project.results().publishAll(results);
+            project.analyses().publishAll(states);
         }
         return analyses.get(state.path("id").asText());
     }

@@ -70,7 +70,7 @@ class ProjectsTest {
         JsonNode changed = server.send("PUT", project, "{\"retention_ms\":0}").ok();
 
         assertThat(changed.get("time_zone").asText()).isEqualTo("+02:00");
-        RoomSettings settings = rooms.rooms().info(rooms.records()).settings();
+        RoomSettings settings = rooms.records().info().settings();
         assertThat(settings.bytes()).contains(5000L);
         assertThat(settings.age()).contains(Duration.ZERO);
         server.send("PUT", project, "{\"retention_ms\":1}").ok();
@@ -97,14 +97,17 @@ class ProjectsTest {
     void removalThatHasBrokenOffCanOnlyBeRepeated() {
         createWithLines("earlier");
         server.delete(project).ok();
-        rooms.rooms().forceDelete(rooms.input());
+        rooms.client().rooms().blocking().forceDelete(rooms.input().name());
 
         assertThat(server.post(project + "/restore", "").text()).contains("partly removed");
         server.delete(project + "?hard=true").ok();
 
         assertThat(listed("&deleted=true")).isEmpty();
-        assertThat(rooms.rooms().list(ReservedNames.PREFIX).map(RoomInfo::room))
-                .doesNotContain(rooms.input(), rooms.records(), rooms.state());
+        assertThat(rooms.client().rooms().blocking().list(ReservedNames.PREFIX).map(RoomInfo::room))
+                .doesNotContain(
+                        rooms.input().name(),
+                        rooms.records().name(),
+                        rooms.state().name());
     }
 
     @Test
@@ -112,19 +115,11 @@ class ProjectsTest {
         createWithLines("earlier\nearlier");
         server.delete(project + "?hard=true").ok();
         // As a sender that was late would do.
-        rooms.rooms().getOrCreate(rooms.input());
-        rooms.rooms()
-                .publish(
-                        rooms.input(),
-                        new RawLineBatch(
-                                        "late",
-                                        ZoneOffset.UTC,
-                                        "",
-                                        true,
-                                        false,
-                                        Map.of(),
-                                        List.of(RawLogLine.of("earlier")))
-                                .toEvent());
+        rooms.input().getOrCreate(RoomSettings.unchanged());
+        rooms.input()
+                .publish(new RawLineBatch(
+                                "late", ZoneOffset.UTC, "", true, false, Map.of(), List.of(RawLogLine.of("earlier")))
+                        .toEvent());
 
         createWithLines("later");
 

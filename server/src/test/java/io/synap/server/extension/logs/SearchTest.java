@@ -158,11 +158,8 @@ class SearchTest {
         project.await(2);
 
         ProjectRooms rooms = server.store().rooms(project.project());
-        var _ = rooms.rooms()
-                .trim(
-                        rooms.records(),
-                        new Trim.BeforeOffset(
-                                rooms.rooms().info(rooms.records()).firstOffset() + 1));
+        var _ = rooms.records()
+                .trim(new Trim.BeforeOffset(rooms.records().info().firstOffset() + 1));
         assertThat(project.ask("/search/values", "field=source")
                         .ok()
                         .path("total")

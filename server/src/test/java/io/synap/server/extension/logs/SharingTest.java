@@ -47,7 +47,8 @@ class SharingTest {
     private static String stored(String room) {
         return server.store()
                 .rooms(shares.analyses().project())
-                .events(room, From.first())
+                .room(room)
+                .events(From.first())
                 .map(event -> event.type().orElse("") + " " + new String(event.value(), StandardCharsets.UTF_8))
                 .collect(Collectors.joining("\n"));
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.NewEvent;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.server.extension.LogServerFixture;
 import java.util.List;
 import java.util.Map;
@@ -132,20 +131,16 @@ class TicketsTest {
     void aProjectHasALimitAndTakesItsTicketsWithIt() {
         create("{'id':'first','title':'a'}").ok();
         ProjectRooms rooms = server.store().rooms(analyses.project());
-        byte[] stored = rooms.rooms().get(rooms.tickets(), 0).value();
-        rooms.rooms()
-                .publishAll(
-                        rooms.tickets(),
-                        IntStream.range(0, 999)
-                                .mapToObj(i -> NewEvent.of(stored).key("t" + i))
-                                .toList());
+        byte[] stored = rooms.tickets().get(0).value();
+        rooms.tickets()
+                .publishAll(IntStream.range(0, 999)
+                        .mapToObj(i -> NewEvent.of(stored).key("t" + i))
+                        .toList());
 
         assertThat(create("{'title':'b'}").text()).contains("LIMIT_REACHED", "delete those that are closed");
         server.delete(tickets + "/first").ok();
         create("{'title':'b'}").ok();
         server.delete(analyses.path("?hard=true")).ok();
-        assertThat(ProjectRooms.unless(
-                        ErrorCode.ROOM_NOT_FOUND, () -> rooms.rooms().info(rooms.tickets())))
-                .isFalse();
+        assertThat(rooms.tickets().infoIfExists()).isEmpty();
     }
 }

@@ -4,9 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.client.codec.Codec;
 import io.synap.client.room.From;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.monitoring.ApiMonitoringService;
 import io.synap.monitoring.replay.RequestSnapshotStore;
 import io.synap.server.Eventually;
@@ -88,8 +87,8 @@ class ReplayTest {
     }
 
     private static String stored(String room) {
-        return ProjectRooms.events(
-                        lab.server.store().client().rooms(Codec.bytes()).blocking(), room, From.first())
+        return new RoomHandle(lab.server.store().client(), room)
+                .events(From.first())
                 .map(event -> event.type().orElse("") + " " + new String(event.value(), UTF_8))
                 .collect(Collectors.joining("\n"));
     }

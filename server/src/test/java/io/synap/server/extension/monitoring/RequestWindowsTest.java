@@ -126,8 +126,8 @@ class RequestWindowsTest {
         }
         assertThat(traffic.project
                         .rooms
-                        .rooms()
-                        .info(ProjectRooms.windows("open", id))
+                        .room(ProjectRooms.windows("open", id))
+                        .info()
                         .length())
                 .isOne();
     }
@@ -152,7 +152,7 @@ class RequestWindowsTest {
         }
         assertThat(traffic.get("metrics/status", "").at("/data/0/lag_ms").asLong())
                 .isGreaterThan(3 * HOUR);
-        var _ = traffic.project.rooms.rooms().trim(traffic.room.name(), new Trim.KeepEvents(3));
+        var _ = traffic.project.rooms.room(traffic.room.name()).trim(new Trim.KeepEvents(3));
         ApiTrafficFixture.windows().start();
         traffic.process();
 
@@ -282,7 +282,13 @@ class RequestWindowsTest {
         traffic.at(2 * DAY);
         traffic.process();
         traffic.close();
-        assertThat(traffic.project.rooms.rooms().list(ReservedNames.PREFIX).map(RoomInfo::room))
+        assertThat(traffic.project
+                        .rooms
+                        .client()
+                        .rooms()
+                        .blocking()
+                        .list(ReservedNames.PREFIX)
+                        .map(RoomInfo::room))
                 .noneMatch(room -> room.endsWith("-windows:" + id));
 
         SERVER.store().save(SERVER.store().newProject(id));

@@ -16,7 +16,7 @@ import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.extension.storage.ReservedNames;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;
@@ -166,7 +166,7 @@ final class BenchmarkWorkload implements AutoCloseable {
     public void close() {
         subscriptions.forEach(LiveItems::close);
         var _ = kv.deleteAll(keys);
-        var _ = ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(name));
-        var _ = ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
+        var _ = StorageCalls.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(name));
+        var _ = StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
     }
 }

@@ -10,7 +10,6 @@ import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_MS;
 import static io.synap.logs.descriptor.ProjectDescriptors.TIME_ZONE;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -37,6 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Creates, lists, changes and deletes projects. Thread-safe. */
 public final class ProjectCommands {
@@ -164,14 +164,10 @@ public final class ProjectCommands {
             return ExtensionReply.of(json(project));
         }
         ProjectRooms rooms = new ProjectRooms(store.client(), project.id());
-        try {
-            List.of(rooms.input(), rooms.records(), rooms.state()).forEach(rooms.rooms()::info);
-        } catch (SynapClientException failed) {
-            throw failed.is(ErrorCode.ROOM_NOT_FOUND)
-                    ? new SynapException(
-                            ErrorCode.PROJECT_NOT_FOUND,
-                            "the project is partly removed; delete it with hard=true again")
-                    : failed;
+        if (Stream.of(rooms.input(), rooms.records(), rooms.state())
+                .anyMatch(room -> room.infoIfExists().isEmpty())) {
+            throw new SynapException(
+                    ErrorCode.PROJECT_NOT_FOUND, "the project is partly removed; delete it with hard=true again");
         }
         LogProjectDefinition restored = deletedAt(project, 0);
         catalogue.put(MetadataStore.PROJECTS, restored.id(), "", restored);

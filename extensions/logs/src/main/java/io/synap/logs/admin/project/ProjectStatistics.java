@@ -27,7 +27,7 @@ final class ProjectStatistics {
         // The input first: what leaves it meanwhile is in the checkpoint then.
         RoomInfo input = rooms.backlog();
         ProjectCheckpoint checkpoint = rooms.checkpoint();
-        RoomInfo records = rooms.rooms().info(rooms.records());
+        RoomInfo records = rooms.records().info();
         ObjectNode json = SnakeCaseJson.MAPPER
                 .createObjectNode()
                 .put("project", project)

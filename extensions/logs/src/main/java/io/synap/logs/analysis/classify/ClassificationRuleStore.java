@@ -1,17 +1,9 @@
 package io.synap.logs.analysis.classify;
 
-import io.synap.client.codec.Codec;
-import io.synap.client.room.BlockingRooms;
-import io.synap.client.room.From;
-import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
-import io.synap.client.room.RoomSettings;
-import io.synap.client.transport.Durability;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.error.ErrorCode;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,20 +27,17 @@ final class ClassificationRuleStore {
 
     private record StoredRules(String text) {}
 
-    private final ProjectRooms project;
-    private final BlockingRooms<byte[]> durable;
+    private final CompactedTable table;
 
     /** @throws SynapException PROJECT_NOT_FOUND */
     ClassificationRuleStore(LogProjectStore store, String project) {
-        this.project = store.rooms(project);
-        this.durable =
-                store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
+        this.table = store.rooms(project).classes();
     }
 
     Content read() {
         String rules = "";
         Map<String, ClassificationCorrection> corrections = new LinkedHashMap<>();
-        for (RoomEvent<byte[]> event : events()) {
+        for (RoomEvent<byte[]> event : table.scan().toList()) {
             if (event.type().orElse("").equals(RULES)) {
                 rules = SnakeCaseJson.read(event.value(), StoredRules.class).text();
             } else if (event.type().orElse("").equals(CORRECTION)) {
@@ -57,14 +46,6 @@ final class ClassificationRuleStore {
             }
         }
         return new Content(rules, List.copyOf(corrections.values()));
-    }
-
-    private List<RoomEvent<byte[]>> events() {
-        List<RoomEvent<byte[]>> all = new ArrayList<>();
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND,
-                () -> project.events(project.classes(), From.first()).forEach(all::add));
-        return all;
     }
 
     void putRules(String text) {
@@ -76,18 +57,16 @@ final class ClassificationRuleStore {
     }
 
     private void put(String type, String key, Object value) {
-        durable.getOrCreate(project.classes(), RoomSettings.unchanged().compactByKey(true));
-        durable.publish(
-                project.classes(),
-                NewEvent.of(SnakeCaseJson.write(value)).type(type).key(key));
+        table.durable().create();
+        table.durable().put(type, key, value);
     }
 
     /** Removes the corrections that were made for these ids, and returns how many there were. */
     int remove(Set<String> patternIds) {
-        List<RoomEvent<byte[]>> found = events().stream()
+        List<RoomEvent<byte[]>> found = table.scan()
                 .filter(each -> patternIds.contains(each.key().orElse("")))
                 .toList();
-        found.forEach(each -> durable.remove(project.classes(), each.offset()));
+        found.forEach(each -> table.durable().remove(each.offset()));
         return found.size();
     }
 }

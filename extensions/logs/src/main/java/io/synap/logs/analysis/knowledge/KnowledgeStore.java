@@ -1,20 +1,15 @@
 package io.synap.logs.analysis.knowledge;
 
-import io.synap.client.codec.Codec;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
-import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
-import io.synap.client.room.RoomSettings;
-import io.synap.client.transport.Durability;
+import io.synap.extension.storage.CompactedTable;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -34,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * compaction drops the oldest. A vote or a soft deletion replaces the event of the present version.
  */
 final class KnowledgeStore {
-    static final String ROOM = ProjectRooms.KNOWLEDGE;
     static final int VERSIONS_MAX = 20;
 
     private static final int PROJECT_BYTES_MAX = 32 << 20;
@@ -43,8 +37,7 @@ final class KnowledgeStore {
     private static final int ATTEMPTS_MAX = 3;
 
     private final LogProjectStore store;
-    private final BlockingRooms<byte[]> rooms;
-    private final BlockingRooms<byte[]> durable;
+    private final CompactedTable table;
     /** Readers do not need it, so they wait for the disk only during a removal. */
     private final Object writing = new Object();
 
@@ -58,8 +51,7 @@ final class KnowledgeStore {
 
     KnowledgeStore(LogProjectStore store) {
         this.store = store;
-        rooms = store.client().rooms(Codec.bytes()).blocking();
-        durable = store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
+        table = new CompactedTable(store.client(), ProjectRooms.KNOWLEDGE);
     }
 
     /** Those of a project, also the deleted ones. */
@@ -73,15 +65,8 @@ final class KnowledgeStore {
         return select(entrySummary ->
                         !entrySummary.isDeleted && (entrySummary.isPublic || entrySummary.project.equals(project)))
                 .stream()
-                .filter(entrySummary -> exists.computeIfAbsent(entrySummary.project, this::exists))
+                .filter(entrySummary -> exists.computeIfAbsent(entrySummary.project, store.catalogue()::isPresent))
                 .toList();
-    }
-
-    private boolean exists(String project) {
-        return store.catalogue()
-                .find(MetadataStore.PROJECTS, project, "")
-                .filter(found -> found.deletedMillis() == 0)
-                .isPresent();
     }
 
     private synchronized List<KnowledgeEntrySummary> select(Predicate<KnowledgeEntrySummary> wanted) {
@@ -101,7 +86,8 @@ final class KnowledgeStore {
             refresh();
             entrySummary = published.get(publicId);
         }
-        return Optional.ofNullable(entrySummary).filter(found -> exists(found.project));
+        return Optional.ofNullable(entrySummary)
+                .filter(found -> store.catalogue().isPresent(found.project));
     }
 
     /** The entry as it was when the summary was made, or with later votes. Empty if it was hidden or removed since. */
@@ -127,9 +113,7 @@ final class KnowledgeStore {
     }
 
     private Optional<KnowledgeEntry> at(long offset) {
-        List<KnowledgeEntry> found = new ArrayList<>();
-        ProjectRooms.unless(ErrorCode.EVENT_NOT_FOUND, () -> found.add(entryOf(rooms.get(ROOM, offset))));
-        return found.stream().findFirst();
+        return StorageCalls.find(ErrorCode.EVENT_NOT_FOUND, () -> entryOf(table.get(offset)));
     }
 
     private static KnowledgeEntry entryOf(RoomEvent<byte[]> event) {
@@ -159,12 +143,12 @@ final class KnowledgeStore {
             return;
         }
         checkCapacityFor(entries);
-        rooms.getOrCreate(ROOM, RoomSettings.unchanged().compactByKey(true));
+        table.create();
         entries.stream()
-                .map(entry -> NewEvent.of(SnakeCaseJson.write(entry))
-                        .key(entry.project() + "/" + entry.id() + "/" + entry.version() % VERSIONS_MAX))
+                .map(entry -> CompactedTable.row(
+                        entry.project() + "/" + entry.id() + "/" + entry.version() % VERSIONS_MAX, entry))
                 .gather(Gatherers.windowFixed(BATCH_EVENTS))
-                .forEach(batch -> durable.publishAll(ROOM, batch));
+                .forEach(batch -> table.durable().publishAll(batch));
     }
 
     private synchronized void checkCapacityFor(List<KnowledgeEntry> entries) {
@@ -200,15 +184,13 @@ final class KnowledgeStore {
 
     /** Removes an entry within a {@link #change}. Its present version goes last, so a former one never takes its place. */
     void remove(KnowledgeEntrySummary entrySummary) {
-        remove(entrySummary, durable);
+        remove(entrySummary, table.durable());
     }
 
     /** Under the lock, because a reader that finds an entry half removed reads the whole room again. */
-    private synchronized void remove(KnowledgeEntrySummary entrySummary, BlockingRooms<byte[]> last) {
+    private synchronized void remove(KnowledgeEntrySummary entrySummary, CompactedTable last) {
         for (long offset : entrySummary.offsets) {
-            ProjectRooms.unless(
-                    ErrorCode.EVENT_NOT_FOUND,
-                    () -> (offset == entrySummary.offset() ? last : rooms).remove(ROOM, offset));
+            (offset == entrySummary.offset() ? last : table).removeIfPresent(offset);
         }
         drop(cards.remove(entrySummary.project + "/" + entrySummary.id));
     }
@@ -216,7 +198,7 @@ final class KnowledgeStore {
     /** The next durable write of log analysis brings the removal to the disk. */
     void removeAll(String project) {
         synchronized (writing) {
-            of(project).forEach(entrySummary -> remove(entrySummary, rooms));
+            of(project).forEach(entrySummary -> remove(entrySummary, table));
         }
     }
 
@@ -227,12 +209,11 @@ final class KnowledgeStore {
      */
     private void refresh() {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-            List<RoomInfo> found = new ArrayList<>();
-            if (!ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> found.add(rooms.info(ROOM)))) {
+            RoomInfo room = table.infoIfExists().orElse(null);
+            if (room == null) {
                 clear(0);
                 return;
             }
-            RoomInfo room = found.getFirst();
             if (room.epoch() == epoch && room.nextOffset() == nextOffset && room.length() == events) {
                 return;
             }
@@ -242,7 +223,7 @@ final class KnowledgeStore {
                 clear(room.epoch());
             }
             From from = nextOffset == 0 ? From.first() : From.offset(nextOffset);
-            ProjectRooms.events(rooms, ROOM, from).forEach(this::add);
+            table.events(from).forEach(this::add);
             nextOffset = Math.max(nextOffset, room.nextOffset());
             before.forEach((key, entrySummary) -> keepVectors(entrySummary, cards.get(key)));
         }

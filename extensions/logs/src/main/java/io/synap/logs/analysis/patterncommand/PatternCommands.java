@@ -9,7 +9,6 @@ import static io.synap.logs.descriptor.PatternDescriptors.VARIABLE;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
-import io.synap.client.room.ReadOptions;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -140,11 +139,9 @@ public final class PatternCommands {
         if (checkpoint.remineOffset() < 0) {
             return null;
         }
-        ReadOptions next =
-                ReadOptions.from(From.offset(checkpoint.remineOffset())).limit(1);
-        return rooms.rooms().read(rooms.records(), next).events().stream()
+        return rooms.records()
+                .first(From.offset(checkpoint.remineOffset()))
                 .map(ProjectRooms::receivedMillis)
-                .findFirst()
                 .orElse(null);
     }
 

@@ -1,10 +1,9 @@
 package io.synap.logs.analysis.report;
 
-import io.synap.client.room.BlockingRooms;
-import io.synap.client.room.NewEvent;
+import io.synap.client.SynapClient;
 import io.synap.extension.command.CompletionNotifier;
-import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.extension.storage.CompactedTable;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -19,7 +18,8 @@ final class ActiveAnalysis {
 
     private final AnalysisId id;
     private final CompletionNotifier.Recipient recipient;
-    private final BlockingRooms<byte[]> rooms;
+    private final CompactedTable queue;
+    private final CompactedTable notices;
 
     private final CountDownLatch running = new CountDownLatch(1);
     private volatile int percent;
@@ -31,11 +31,11 @@ final class ActiveAnalysis {
     /**
      * @param markOffset of its event in the room of the queue; -1 if it has none
      */
-    ActiveAnalysis(
-            AnalysisId id, CompletionNotifier.Recipient recipient, BlockingRooms<byte[]> rooms, long markOffset) {
+    ActiveAnalysis(AnalysisId id, CompletionNotifier.Recipient recipient, SynapClient client, long markOffset) {
         this.id = id;
         this.recipient = recipient;
-        this.rooms = rooms;
+        this.queue = new CompactedTable(client, AnalysisRunner.QUEUE);
+        this.notices = new CompactedTable(client, AnalysisStatusEvent.ROOM);
         this.markOffset = markOffset;
     }
 
@@ -71,10 +71,7 @@ final class ActiveAnalysis {
 
     /** Leaves the event by which the next leader finds it. */
     void mark() {
-        markOffset = rooms.publish(
-                        AnalysisRunner.QUEUE,
-                        NewEvent.of(SnakeCaseJson.write(recipient)).key(id.text()))
-                .offset();
+        markOffset = queue.put(id.text(), recipient);
     }
 
     /** @param lines any number that grows while its lines arrive */
@@ -99,10 +96,7 @@ final class ActiveAnalysis {
             AnalysisStatusEvent notice = AnalysisStatusEvent.end(id, ended);
             publish(notice);
             if (markOffset >= 0) {
-                ProjectRooms.unless(
-                        ErrorCode.ROOM_NOT_FOUND,
-                        () -> ProjectRooms.unless(
-                                ErrorCode.EVENT_NOT_FOUND, () -> rooms.remove(AnalysisRunner.QUEUE, markOffset)));
+                StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> queue.removeIfPresent(markOffset));
             }
             running.countDown();
             notice.report(reports, recipient);
@@ -111,10 +105,6 @@ final class ActiveAnalysis {
 
     /** An administrator can have deleted the room. */
     private void publish(AnalysisStatusEvent notice) {
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND,
-                () -> rooms.publish(
-                        AnalysisStatusEvent.ROOM,
-                        NewEvent.of(SnakeCaseJson.write(notice)).key(id.text())));
+        StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> notices.put(id.text(), notice));
     }
 }

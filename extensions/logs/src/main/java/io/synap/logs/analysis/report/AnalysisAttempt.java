@@ -46,7 +46,7 @@ final class AnalysisAttempt {
     /** Whether it can take much heap or time. */
     boolean isLarge() {
         if (!scope.room().isEmpty()) {
-            RoomInfo room = rooms.rooms().info(scope.room());
+            RoomInfo room = rooms.room(scope.room()).info();
             return room.length() > SMALL_LINES_MAX || room.bytes() > SMALL_BYTES_MAX;
         }
         ProjectCheckpoint last = rooms.checkpoint();
@@ -132,7 +132,7 @@ final class AnalysisAttempt {
             long lines = scope.storedFile(store, rooms.project()).lines();
             return lines == 0 ? 1 : Math.min(1, processedLines() / (double) lines);
         }
-        double stored = rooms.rooms().info(rooms.records()).length();
+        double stored = rooms.records().info().length();
         return stored / Math.max(1, stored + rooms.backlog().length());
     }
 

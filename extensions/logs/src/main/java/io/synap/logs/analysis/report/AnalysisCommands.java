@@ -99,16 +99,12 @@ public final class AnalysisCommands {
         return present;
     }
 
-    private AnalysisStore ledger(String project) {
-        return new AnalysisStore(store, store.rooms(project).project());
-    }
-
     private static AnalysisId id(ExtensionRequest request) {
         return AnalysisId.parse(request.text(ID), request.project());
     }
 
     private AnalysisMetadata find(AnalysisId id) {
-        return ledger(id.project()).get(id);
+        return AnalysisStore.of(store, id.project()).get(id);
     }
 
     private ObjectNode row(AnalysisMetadata analysis) {
@@ -169,7 +165,7 @@ public final class AnalysisCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, request.project());
         AnalysisStore.Use use = analysisStore.use();
         boolean isFirstPage = !request.has(CURSOR) && !request.has(ORDER_BY) && !request.has(ORDER);
         JsonNode page = null;
@@ -215,7 +211,7 @@ public final class AnalysisCommands {
             throw ExtensionRequest.invalid("hard and cancel_only exclude each other");
         }
         AnalysisId id = id(request);
-        AnalysisStore analysisStore = ledger(id.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, id.project());
         AnalysisRunner present = runner();
         long now = store.clock().millis();
         AnalysisMetadata after = analysisStore
@@ -242,7 +238,7 @@ public final class AnalysisCommands {
 
     private ExtensionReply compare(ExtensionRequest request) {
         AnalysisMetadata later = find(id(request));
-        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, request.project());
         AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
         AnalysisMetadata earlier = request.has(EARLIER)
                 ? find(AnalysisId.parse(request.text(EARLIER), request.project()))

@@ -1,17 +1,14 @@
 package io.synap.logs.analysis.report;
 
-import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.room.BlockingRooms;
-import io.synap.client.room.From;
-import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -50,7 +47,7 @@ final class AnalysisRunner implements AutoCloseable {
     private final LogProjectStore store;
     private final CompletionNotifier reports;
     private final FullScanRunner calculations;
-    private final BlockingRooms<byte[]> rooms;
+    private final CompactedTable queue;
     private final ScheduledThreadPoolExecutor small = thread("synap-logs-analysis");
     private final ScheduledThreadPoolExecutor large = thread("synap-logs-large-analysis");
 
@@ -63,7 +60,7 @@ final class AnalysisRunner implements AutoCloseable {
         this.calculations = calculations;
         this.reports = reports;
         this.store = store;
-        rooms = store.client().rooms(Codec.bytes()).blocking();
+        queue = new CompactedTable(store.client(), QUEUE);
         small.execute(this::recover);
     }
 
@@ -77,21 +74,17 @@ final class AnalysisRunner implements AutoCloseable {
 
     private void recover() {
         try {
-            ProjectRooms.unless(
-                    ErrorCode.ROOM_NOT_FOUND,
-                    () -> new ProjectRooms(store.client(), "")
-                            .events(QUEUE, From.first())
-                            .forEach(mark -> {
-                                CompletionNotifier.Recipient to = mark.data()
-                                        .filter(data -> data.length > 0)
-                                        .map(data -> SnakeCaseJson.read(data, CompletionNotifier.Recipient.class))
-                                        .orElse(CompletionNotifier.Recipient.NOBODY);
-                                ActiveAnalysis job = new ActiveAnalysis(
-                                        AnalysisId.parse(mark.key().orElse("")), to, rooms, mark.offset());
-                                if (jobs.putIfAbsent(job.id().text(), job) == null) {
-                                    enqueue(job);
-                                }
-                            }));
+            queue.scan().forEach(mark -> {
+                CompletionNotifier.Recipient to = mark.data()
+                        .filter(data -> data.length > 0)
+                        .map(data -> SnakeCaseJson.read(data, CompletionNotifier.Recipient.class))
+                        .orElse(CompletionNotifier.Recipient.NOBODY);
+                ActiveAnalysis job =
+                        new ActiveAnalysis(AnalysisId.parse(mark.key().orElse("")), to, store.client(), mark.offset());
+                if (jobs.putIfAbsent(job.id().text(), job) == null) {
+                    enqueue(job);
+                }
+            });
         } catch (RuntimeException failed) {
             if (!small.isShutdown()) {
                 LOG.warn("the analysis queue cannot be read; the next attempt is in a second: {}", failed.toString());
@@ -106,9 +99,9 @@ final class AnalysisRunner implements AutoCloseable {
      * @throws SynapException TOO_MANY_REQUESTS
      */
     ActiveAnalysis accept(AnalysisMetadata analysis, CompletionNotifier.Recipient recipient) {
-        ActiveAnalysis job = new ActiveAnalysis(AnalysisId.parse(analysis.id()), recipient, rooms, -1);
-        rooms.getOrCreate(QUEUE, RoomSettings.unchanged().compactByKey(true));
-        rooms.getOrCreate(AnalysisStatusEvent.ROOM, AnalysisStatusEvent.KEPT);
+        ActiveAnalysis job = new ActiveAnalysis(AnalysisId.parse(analysis.id()), recipient, store.client(), -1);
+        queue.create();
+        new RoomHandle(store.client(), AnalysisStatusEvent.ROOM).getOrCreate(AnalysisStatusEvent.KEPT);
         reserve(job);
         try {
             job.mark();

@@ -80,11 +80,10 @@ record AnalysisScope(String file, String room, ObjectNode filters) {
      * @param inputEnd the end of the project's input that counts; edits of patterns pass through it too
      */
     String fingerprint(LogProjectStore store, ProjectRooms rooms, long inputEnd) {
-        RoomInfo read = rooms.rooms().info(room.isEmpty() ? rooms.records() : room);
+        RoomInfo read = (room.isEmpty() ? rooms.records() : rooms.room(room)).info();
         List<Object> parts = new ArrayList<>(
                 List.of(this, store.catalogue().project(rooms.project()).timeZone()));
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND, () -> parts.add(version(rooms.rooms().info(rooms.classes()))));
+        rooms.classes().infoIfExists().map(AnalysisScope::version).ifPresent(parts::add);
         if (!room.isEmpty()) {
             parts.add(version(read));
         } else if (file.isEmpty()) {

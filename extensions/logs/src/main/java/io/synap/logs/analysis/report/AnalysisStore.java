@@ -1,15 +1,11 @@
 package io.synap.logs.analysis.report;
 
-import io.synap.client.codec.Codec;
-import io.synap.client.room.BlockingRooms;
-import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
-import io.synap.client.room.RoomSettings;
-import io.synap.client.transport.Durability;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.AnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
@@ -24,7 +20,6 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -53,29 +48,29 @@ final class AnalysisStore {
     record Use(long count, long bytes) {}
 
     private final LogProjectStore store;
-    private final ProjectRooms project;
-    private final BlockingRooms<byte[]> rooms;
-    private final BlockingRooms<byte[]> durable;
+    private final String project;
+    private final CompactedTable analyses;
+    private final CompactedTable results;
 
     AnalysisStore(LogProjectStore store, String project) {
         this.store = store;
-        this.project = new ProjectRooms(store.client(), project);
-        rooms = this.project.rooms();
-        durable = store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
+        this.project = project;
+        ProjectRooms rooms = new ProjectRooms(store.client(), project);
+        analyses = rooms.analyses();
+        results = rooms.results();
     }
 
-    private Optional<RoomInfo> info(String room) {
-        List<RoomInfo> found = new ArrayList<>();
-        ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> found.add(rooms.info(room)));
-        return found.stream().findFirst();
+    /** @throws SynapException PROJECT_NOT_FOUND */
+    static AnalysisStore of(LogProjectStore store, String project) {
+        return new AnalysisStore(store, store.catalogue().project(project).id());
     }
 
     Use use() {
-        return info(project.analyses())
+        return analyses.infoIfExists()
                 .map(room -> new Use(
                         room.length(),
                         room.bytes()
-                                + info(project.results()).map(RoomInfo::bytes).orElse(0L)))
+                                + results.infoIfExists().map(RoomInfo::bytes).orElse(0L)))
                 .orElse(new Use(0, 0));
     }
 
@@ -90,21 +85,17 @@ final class AnalysisStore {
                             + limits.bytesMax() + " bytes (logs.analyses_bytes_max); delete some with hard=true");
         }
         if (use.count() == 0) {
-            // Not after the removal of the project has started, which would leave the rooms behind.
-            var _ = store.catalogue().exclusively(() -> {
-                var _ = store.catalogue().project(project.project());
-                rooms.getOrCreate(project.results(), RoomSettings.unchanged().compactByKey(true));
-                return rooms.getOrCreate(
-                        project.analyses(), RoomSettings.unchanged().compactByKey(true));
+            store.catalogue().addToProject(project, () -> {
+                results.create();
+                analyses.create();
             });
         }
-        return AnalysisId.create(project.project(), end());
+        return AnalysisId.create(project, end());
     }
 
     /** Returns when it and all earlier events of log analysis are on disk. */
     void put(AnalysisMetadata analysis) {
-        durable.publish(
-                project.analyses(), NewEvent.of(SnakeCaseJson.write(analysis)).key(analysis.id()));
+        analyses.durable().put(analysis.id(), analysis);
     }
 
     Optional<AnalysisMetadata> find(AnalysisId id) {
@@ -130,18 +121,16 @@ final class AnalysisStore {
 
     /** The latest change first. One that changes during the reading can be missing. */
     private Stream<RoomEvent<byte[]>> latestEvents() {
-        return info(project.analyses()).isEmpty() ? Stream.of() : events(From.last(), true);
+        return events(From.last(), true);
     }
 
     /** One that changes during the reading can appear again later, and then that form counts. */
     Stream<AnalysisMetadata> from(long offset) {
-        return info(project.analyses()).isEmpty()
-                ? Stream.of()
-                : events(From.offset(offset), false).map(AnalysisStore::read);
+        return events(From.offset(offset), false).map(AnalysisStore::read);
     }
 
     long end() {
-        return info(project.analyses()).map(RoomInfo::nextOffset).orElse(0L);
+        return analyses.infoIfExists().map(RoomInfo::nextOffset).orElse(0L);
     }
 
     /** Those that are completed and not deleted, the one that ended last first. */
@@ -180,17 +169,7 @@ final class AnalysisStore {
     }
 
     private Stream<RoomEvent<byte[]>> events(From from, boolean backwards) {
-        return Stream.iterate(
-                        Optional.of(page(from, FIRST_PAGE_EVENTS, backwards)),
-                        Optional::isPresent,
-                        before -> before.filter(EventPage::more)
-                                .map(page ->
-                                        page(From.offset(page.nextOffset().orElseThrow()), PAGE_EVENTS, backwards)))
-                .flatMap(page -> page.orElseThrow().events().stream());
-    }
-
-    private EventPage<byte[]> page(From from, int events, boolean backwards) {
-        return rooms.read(project.analyses(), new ReadOptions(from, events, Duration.ZERO, backwards));
+        return analyses.scan(new ReadOptions(from, FIRST_PAGE_EVENTS, Duration.ZERO, backwards), PAGE_EVENTS);
     }
 
     private static AnalysisMetadata read(RoomEvent<byte[]> event) {
@@ -216,16 +195,12 @@ final class AnalysisStore {
             event(id).ifPresent(event -> {
                 AnalysisMetadata.Outcome outcome = read(event).state().outcome();
                 if (outcome != null) {
-                    removeResult(outcome.offset());
-                    removeResult(outcome.offset() + 1);
+                    results.removeIfPresent(outcome.offset());
+                    results.removeIfPresent(outcome.offset() + 1);
                 }
-                durable.remove(project.analyses(), event.offset());
+                analyses.durable().remove(event.offset());
             });
         }
-    }
-
-    private void removeResult(long offset) {
-        ProjectRooms.unless(ErrorCode.EVENT_NOT_FOUND, () -> rooms.remove(project.results(), offset));
     }
 
     private static Object lock(AnalysisId id) {
@@ -236,11 +211,8 @@ final class AnalysisStore {
     AnalysisMetadata.Outcome putResult(String id, String fingerprint, AnalysisAttempt.Result result) {
         byte[] report = deflated(result.report());
         byte[] inventory = deflated(result.inventory());
-        long offset = rooms.publishAll(
-                        project.results(),
-                        List.of(
-                                NewEvent.of(report).key(id),
-                                NewEvent.of(inventory).key(id + "/inventory")))
+        long offset = results.publishAll(List.of(
+                        NewEvent.of(report).key(id), NewEvent.of(inventory).key(id + "/inventory")))
                 .getFirst()
                 .offset();
         AnalysisReport.Summary summary = result.report().summary();
@@ -273,7 +245,7 @@ final class AnalysisStore {
     }
 
     private <T> T inflated(long offset, Class<T> type) {
-        byte[] stored = rooms.get(project.results(), offset).value();
+        byte[] stored = results.get(offset).value();
         try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(stored))) {
             return SnakeCaseJson.read(in.readAllBytes(), type);
         } catch (IOException damaged) {

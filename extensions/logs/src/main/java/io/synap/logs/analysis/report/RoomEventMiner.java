@@ -43,7 +43,7 @@ final class RoomEventMiner {
     RoomEventMiner(ProjectRooms rooms, AnalysisScope scope, ZoneId zone) {
         this.rooms = rooms;
         this.zone = zone;
-        room = rooms.rooms().info(scope.room());
+        room = rooms.room(scope.room()).info();
         filter = LogRecordQuery.filter(scope.filters());
     }
 
@@ -76,7 +76,8 @@ final class RoomEventMiner {
             BiConsumer<RoomEvent<byte[]>, ParsedLogEntry> reader, FilteredRecordScan.Progress progress) {
         LogStreamParser parser = new LogStreamParser("");
         double read = 0;
-        Iterator<RoomEvent<byte[]>> events = rooms.events(room.room(), From.first())
+        Iterator<RoomEvent<byte[]>> events = rooms.room(room.room())
+                .events(From.first())
                 .takeWhile(event -> event.offset() < room.nextOffset())
                 .iterator();
         while (events.hasNext()) {

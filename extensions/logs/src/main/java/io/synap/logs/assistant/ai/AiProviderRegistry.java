@@ -61,12 +61,11 @@ final class AiProviderRegistry {
         order.flatMap(given -> AiSettings.problem(given, settings.providers())).ifPresent(problem -> {
             throw ExtensionRequest.invalid(problem);
         });
-        var _ = catalogue.exclusively(() -> {
-            String id = catalogue.project(project).id();
-            order.ifPresentOrElse(
-                    given -> catalogue.put(KIND, id, "", new Chosen(given)), () -> catalogue.remove(KIND, id, ""));
-            return id;
-        });
+        catalogue.addToProject(
+                project,
+                () -> order.ifPresentOrElse(
+                        given -> catalogue.put(KIND, project, "", new Chosen(given)),
+                        () -> catalogue.remove(KIND, project, "")));
     }
 
     /** @throws AiProviderFailure if the settings have changed since the project has chosen it */

@@ -8,19 +8,13 @@ import static io.synap.logs.descriptor.TicketDescriptors.SEVERITY;
 import static io.synap.logs.descriptor.TicketDescriptors.STATUS;
 import static io.synap.logs.descriptor.TicketDescriptors.TITLE;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.client.codec.Codec;
-import io.synap.client.room.BlockingRooms;
-import io.synap.client.room.From;
-import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
-import io.synap.client.room.RoomSettings;
-import io.synap.client.transport.Durability;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.tokenbudget.DetailTier;
@@ -35,7 +29,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /** The tickets of each project, in a compacted room with their ids as keys. Nothing of them stays on the heap. Thread-safe. */
 public final class LogTicketCommands {
@@ -74,7 +67,7 @@ public final class LogTicketCommands {
                 earlier = earlier(request, ticket);
                 if (earlier.isEmpty()) {
                     freeCapacity(rooms);
-                    put(rooms, json);
+                    rooms.tickets().durable().put(ticket.id(), json);
                     return ExtensionReply.of(linked(request, json).put("created", true));
                 }
             }
@@ -112,7 +105,8 @@ public final class LogTicketCommands {
     /** The ticket that the same request has made. Without an id, one that is done does not count: its problem has returned. */
     private Optional<ObjectNode> earlier(ExtensionRequest request, Ticket ticket) {
         if (!request.has(ID)) {
-            return events(request)
+            return table(request)
+                    .scan()
                     .filter(event -> {
                         Ticket other = ticket(event);
                         return !other.isDone() && other.repeats(ticket);
@@ -145,13 +139,8 @@ public final class LogTicketCommands {
     }
 
     private void freeCapacity(ProjectRooms rooms) {
-        // Not after the removal of the project has started, which would leave the room behind.
-        var _ = store.catalogue().exclusively(() -> {
-            var _ = store.catalogue().project(rooms.project());
-            return rooms.rooms()
-                    .getOrCreate(rooms.tickets(), RoomSettings.unchanged().compactByKey(true));
-        });
-        if (rooms.rooms().info(rooms.tickets()).length() >= TICKETS_MAX) {
+        store.catalogue().addToProject(rooms.project(), rooms.tickets()::create);
+        if (rooms.tickets().info().length() >= TICKETS_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "a project has at most " + TICKETS_MAX + " tickets; delete those that are closed");
@@ -161,7 +150,7 @@ public final class LogTicketCommands {
     private ExtensionReply list(ExtensionRequest request) {
         return Ticket.FIELDS.answer(
                 request,
-                events(request).map(LogTicketCommands::ticket),
+                table(request).scan().map(LogTicketCommands::ticket),
                 ticket -> linked(request, SnakeCaseJson.MAPPER.valueToTree(ticket)));
     }
 
@@ -174,41 +163,25 @@ public final class LogTicketCommands {
         json.put("status", request.choice(STATUS, json.path("status").asText(), Ticket.STATUSES))
                 .put("severity", request.choice(SEVERITY, json.path("severity").asText(), Ticket.SEVERITIES))
                 .put("updated_ms", store.clock().millis());
-        put(store.rooms(request.project()), json);
+        table(request).durable().put(request.text(ID), json);
         return ExtensionReply.of(linked(request, json));
     }
 
     private synchronized ExtensionReply delete(ExtensionRequest request) {
-        durable().remove(store.rooms(request.project()).tickets(), get(request).offset());
+        table(request).durable().remove(get(request).offset());
         return ExtensionReply.of(SnakeCaseJson.MAPPER
                 .createObjectNode()
                 .put("id", request.text(ID))
                 .put("deleted", true));
     }
 
-    private BlockingRooms<byte[]> durable() {
-        return store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
-    }
-
-    private void put(ProjectRooms rooms, JsonNode ticket) {
-        durable()
-                .publish(
-                        rooms.tickets(),
-                        NewEvent.of(SnakeCaseJson.write(ticket))
-                                .key(ticket.path("id").asText()));
-    }
-
-    /** A ticket that changes during the reading can appear again later, and then that form counts. */
-    private Stream<RoomEvent<byte[]>> events(ExtensionRequest request) {
-        ProjectRooms rooms = store.rooms(request.project());
-        return ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.rooms().info(rooms.tickets()))
-                ? rooms.events(rooms.tickets(), From.first())
-                : Stream.of();
+    private CompactedTable table(ExtensionRequest request) {
+        return store.rooms(request.project()).tickets();
     }
 
     private Optional<RoomEvent<byte[]>> find(ExtensionRequest request) {
         Optional<String> id = Optional.of(LogProjectStore.checkId("ticket", request.text(ID)));
-        return events(request).filter(event -> event.key().equals(id)).findFirst();
+        return table(request).scan().filter(event -> event.key().equals(id)).findFirst();
     }
 
     private RoomEvent<byte[]> get(ExtensionRequest request) {

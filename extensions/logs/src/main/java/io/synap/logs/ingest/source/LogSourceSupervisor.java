@@ -185,14 +185,8 @@ public final class LogSourceSupervisor {
     }
 
     private void put(LogSourceDefinition source) {
-        var _ = catalogue.exclusively(() -> {
-            catalogue.put(
-                    LogSourceDefinition.KIND,
-                    catalogue.project(source.project()).id(),
-                    source.id(),
-                    source);
-            return source;
-        });
+        catalogue.addToProject(
+                source.project(), () -> catalogue.put(LogSourceDefinition.KIND, source.project(), source.id(), source));
     }
 
     private void checkCount(LogSourceDefinition source) {
@@ -211,10 +205,7 @@ public final class LogSourceSupervisor {
         return started
                 && source.enabled()
                 && !source.type().equals(LogSourceDefinition.PUSH)
-                && catalogue
-                        .find(MetadataStore.PROJECTS, source.project(), "")
-                        .filter(project -> project.deletedMillis() == 0)
-                        .isPresent();
+                && catalogue.isPresent(source.project());
     }
 
     private void keepRunning(LogSourceDefinition source) {

@@ -1,11 +1,11 @@
 package io.synap.logs.ingest.upload;
 
+import io.synap.extension.storage.StorageCalls;
 import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -97,7 +97,7 @@ final class LogFileUpload {
     /** Other senders can fill the backlogs between the check and the append. That refusal stores nothing. */
     private void whenAdmitted(Runnable append) {
         for (int refusals = 0; refusals < REFUSALS_MAX; refusals++) {
-            if (ProjectRooms.unless(ErrorCode.TOO_MANY_REQUESTS, append)) {
+            if (StorageCalls.unless(ErrorCode.TOO_MANY_REQUESTS, append)) {
                 return;
             }
             ingester.requireCapacity(ROOM_WAIT);

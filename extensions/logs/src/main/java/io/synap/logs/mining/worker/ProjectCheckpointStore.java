@@ -5,6 +5,7 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.PublishedEvent;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.transport.Caller;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.ProjectCheckpoint;
 import io.synap.logs.store.ProjectRooms;
@@ -59,11 +60,11 @@ final class ProjectCheckpointStore {
     /** @param restore gets each pattern and source, the least recently written one first */
     ProjectCheckpointStore(ProjectRooms rooms, Consumer<RoomEvent<byte[]>> restore) {
         this.rooms = rooms;
-        String last = rooms.rooms().info(rooms.state()).lastStreamId();
+        String last = rooms.state().info().lastStreamId();
         generation = last.substring(0, last.indexOf('-') + 1);
         // If another worker writes meanwhile, this checkpoint is too old to be followed.
         loaded = rooms.checkpoint();
-        rooms.events(rooms.state(), From.first()).forEach(event -> {
+        rooms.state().events(From.first()).forEach(event -> {
             if (loaded.isObsolete(event.offset())) {
                 obsolete.add(event.offset());
             } else if (!event.type().orElse("").equals(ProjectRooms.CHECKPOINT)) {
@@ -154,7 +155,7 @@ final class ProjectCheckpointStore {
             long sequence = (checkpoint.number() << 20) + events.size();
             events.add(each.event().key(each.key()).streamId(generation + sequence));
         }
-        List<PublishedEvent> written = rooms.rooms().publishAll(rooms.state(), events);
+        List<PublishedEvent> written = rooms.state().publishAll(events);
         for (int i = 0; i < changes.size() - 1; i++) {
             offsets.put(changes.get(i).key(), written.get(i).offset());
         }
@@ -167,11 +168,11 @@ final class ProjectCheckpointStore {
         for (int from = 0; from < obsolete.size(); from += REMOVALS_AT_ONCE) {
             List<CompletionStage<Void>> removals =
                     obsolete.subList(from, Math.min(obsolete.size(), from + REMOVALS_AT_ONCE)).stream()
-                            .map(offset -> rooms.rooms().async().remove(rooms.state(), offset))
+                            .map(rooms.state()::removeAsync)
                             .toList();
             for (CompletionStage<Void> each : removals) {
                 // A pattern that was learned again has replaced its event.
-                ProjectRooms.unless(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(each));
+                StorageCalls.unless(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(each));
             }
         }
         obsolete.clear();

@@ -9,7 +9,10 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.Trim;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.storage.StorageBudget;
+import io.synap.extension.storage.StorageCalls;
+import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.PatternRegistry;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -166,7 +169,8 @@ final class ProjectLogConsumer {
 
     /** Evicts an eighth of the patterns if they exceed their share of the server's memory. */
     void fitInto(StorageBudget capacity) {
-        if (patterns.bytes() > PATTERN_BYTES_MIN && capacity.freeBytes(rooms.state()) < 0) {
+        if (patterns.bytes() > PATTERN_BYTES_MIN
+                && capacity.freeBytes(rooms.state().name()) < 0) {
             shrinkPatternsTo(patterns.bytes() / 64 * 63);
         }
     }
@@ -179,7 +183,7 @@ final class ProjectLogConsumer {
         }
         if (!hasChanges && input.length() > 0 && input.firstOffset() < inputOffset) {
             // A worker has ended between its checkpoint and the trim.
-            var _ = rooms.rooms().trim(rooms.input(), new Trim.BeforeOffset(inputOffset));
+            var _ = rooms.input().trim(new Trim.BeforeOffset(inputOffset));
         }
         EventPage<byte[]> page = read(rooms.input(), inputOffset);
         for (RoomEvent<byte[]> event : page.events()) {
@@ -201,8 +205,8 @@ final class ProjectLogConsumer {
         return page.more() || remineOffset >= 0;
     }
 
-    private EventPage<byte[]> read(String room, long offset) {
-        return rooms.rooms().read(room, ReadOptions.from(From.offset(offset)).limit(STEP_EVENTS));
+    private EventPage<byte[]> read(RoomHandle room, long offset) {
+        return room.read(ReadOptions.from(From.offset(offset)).limit(STEP_EVENTS));
     }
 
     private void changed() {
@@ -296,14 +300,13 @@ final class ProjectLogConsumer {
                 .source(batch.source())
                 .field(LogRecord.TIMES, LogRecord.timesOf(records, receivedMillis))
                 .streamId(streamId);
-        NewEvent<byte[]> timed = receivedMillis == ProjectRooms.part(streamId, 0)
+        NewEvent<byte[]> timed = receivedMillis == StreamIds.millis(streamId)
                 ? event
                 : event.field(LogRecord.RECEIVED, Long.toString(receivedMillis));
         // An earlier consumer has appended them if the id is too small.
-        ProjectRooms.unless(
+        StorageCalls.unless(
                 ErrorCode.EVENT_ID_TOO_SMALL,
-                () -> rooms.rooms()
-                        .publish(rooms.records(), first.isEmpty() ? timed : timed.field(LogRecord.FIRST, first)));
+                () -> rooms.records().publish(first.isEmpty() ? timed : timed.field(LogRecord.FIRST, first)));
     }
 
     private void apply(WorkerControlEvent control, RoomEvent<byte[]> event) {
@@ -335,11 +338,11 @@ final class ProjectLogConsumer {
     private void purge(String source, String beforeId) {
         SourceParsingState known = sources.get(source);
         From first = known == null ? From.first() : From.streamId(known.state().firstMillis() + "-0");
-        rooms.events(rooms.records(), first)
-                .takeWhile(event -> ProjectRooms.isBefore(event.streamId(), beforeId))
+        rooms.records()
+                .events(first)
+                .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))
                 .filter(event -> RawLineBatch.sourceOf(event).equals(source))
-                .forEach(event -> ProjectRooms.unless(
-                        ErrorCode.EVENT_NOT_FOUND, () -> rooms.rooms().remove(rooms.records(), event.offset())));
+                .forEach(event -> rooms.records().removeIfPresent(event.offset()));
         forget(source);
     }
 
@@ -373,7 +376,7 @@ final class ProjectLogConsumer {
         EventPage<byte[]> page = read(rooms.records(), remineOffset);
         boolean hasMore = page.more();
         for (RoomEvent<byte[]> event : page.events()) {
-            if (!ProjectRooms.isBefore(event.streamId(), remineEnd)) {
+            if (!StreamIds.isBefore(event.streamId(), remineEnd)) {
                 hasMore = false;
                 break;
             }
@@ -453,8 +456,7 @@ final class ProjectLogConsumer {
         counters.evictedPatterns.add(changes.evicted());
         if (!processedId.isEmpty()) {
             // By id, because the offsets of a project that was created again start at 0.
-            String next = ProjectRooms.part(processedId, 0) + "-" + (ProjectRooms.part(processedId, 1) + 1);
-            var _ = rooms.rooms().trim(rooms.input(), new Trim.BeforeStreamId(next));
+            var _ = rooms.input().trim(new Trim.BeforeStreamId(StreamIds.next(processedId)));
         }
     }
 }

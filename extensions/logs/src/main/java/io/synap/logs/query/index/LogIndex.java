@@ -63,7 +63,7 @@ public final class LogIndex implements AutoCloseable {
         String project = criteria.project;
         ProjectRooms rooms = store.rooms(project);
         Set<String> hidden = UploadedFileMetadata.deletedIds(store.catalogue(), project);
-        RoomInfo room = rooms.rooms().info(rooms.records());
+        RoomInfo room = rooms.records().info();
         IndexRefreshCoordinator running = demand();
         IndexView view = running.view(
                 project, each -> each.of(project, room).has(room), each -> isFar(each, project, room), waitMax);
@@ -90,10 +90,8 @@ public final class LogIndex implements AutoCloseable {
             return 0;
         }
         return rooms
-                .rooms()
-                .read(
-                        rooms.records(),
-                        ReadOptions.from(From.offset(position.next())).limit(1))
+                .records()
+                .read(ReadOptions.from(From.offset(position.next())).limit(1))
                 .events()
                 .stream()
                 .mapToLong(event ->

@@ -178,8 +178,7 @@ final class LogIndexer implements AutoCloseable {
 
     private void pollProject(String project) {
         ProjectRooms rooms = new ProjectRooms(store.client(), project);
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND, () -> note(project, rooms.rooms().info(rooms.records())));
+        rooms.records().infoIfExists().ifPresent(room -> note(project, room));
     }
 
     private void note(String project, RoomInfo room) {

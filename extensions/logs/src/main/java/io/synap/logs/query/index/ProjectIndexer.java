@@ -59,7 +59,7 @@ final class ProjectIndexer {
      * @return the room as it was before
      */
     RoomInfo step(LogIndexWriter files, boolean adds) throws IOException {
-        RoomInfo room = rooms.rooms().info(rooms.records());
+        RoomInfo room = rooms.records().info();
         IndexCheckpoint position = agreed(files, room);
         long first = IndexCheckpoint.firstOf(room);
         long holes = IndexCheckpoint.holesOf(room);
@@ -160,7 +160,6 @@ final class ProjectIndexer {
     }
 
     private EventPage<byte[]> read(long offset, int events) {
-        return rooms.rooms()
-                .read(rooms.records(), ReadOptions.from(From.offset(offset)).limit(events));
+        return rooms.records().read(ReadOptions.from(From.offset(offset)).limit(events));
     }
 }

@@ -79,13 +79,12 @@ final class SearchHitFetcher {
 
     private void decode(long offset, BitSet indexes) {
         try {
-            LogRecordQuery.recordsOf(
-                    rooms.project(), rooms.rooms().get(rooms.records(), offset), indexes, (record, bytes) -> {
-                        held.put(offset * LuceneDocumentBuilder.PLACES + record.index(), new Held(record, bytes));
-                        heldBytes += bytes;
-                        decodedBytes += bytes;
-                        decodedRecords++;
-                    });
+            LogRecordQuery.recordsOf(rooms.project(), rooms.records().get(offset), indexes, (record, bytes) -> {
+                held.put(offset * LuceneDocumentBuilder.PLACES + record.index(), new Held(record, bytes));
+                heldBytes += bytes;
+                decodedBytes += bytes;
+                decodedRecords++;
+            });
         } catch (SynapClientException failed) {
             if (!failed.is(ErrorCode.EVENT_NOT_FOUND) && !failed.is(ErrorCode.ROOM_NOT_FOUND)) {
                 throw failed;

@@ -51,8 +51,7 @@ public final class FilteredRecordScan {
 
     /** Whether lines that arrived a while ago are no records yet. */
     public static boolean isBehind(LogProjectStore store, String project) {
-        ProjectRooms rooms = store.rooms(project);
-        return rooms.rooms().read(rooms.input(), ReadOptions.from(From.first()).limit(1)).events().stream()
+        return store.rooms(project).input().first(From.first()).stream()
                 .anyMatch(oldest -> store.clock().millis() - ProjectRooms.receivedMillis(oldest) > BEHIND_MILLIS_MAX);
     }
 
@@ -67,10 +66,11 @@ public final class FilteredRecordScan {
      * @return false if {@code progress} has ended the reading
      */
     public boolean forEach(Consumer<Found> reader, Progress progress) {
-        RoomInfo room = rooms.rooms().info(rooms.records());
+        RoomInfo room = rooms.records().info();
         // Not by offsets, which jump after a crash.
         double read = 0;
-        Iterator<RoomEvent<byte[]>> events = rooms.events(rooms.records(), From.first())
+        Iterator<RoomEvent<byte[]>> events = rooms.records()
+                .events(From.first())
                 .takeWhile(event -> event.offset() < room.nextOffset())
                 .iterator();
         while (events.hasNext()) {
@@ -85,11 +85,11 @@ public final class FilteredRecordScan {
 
     /** The same from the last event to the first, so that a reading that is ended has the latest records. */
     public boolean forEachNewestFirst(Consumer<Found> reader, Progress progress) {
-        RoomInfo room = rooms.rooms().info(rooms.records());
+        RoomInfo room = rooms.records().info();
         double read = 0;
         for (long next = room.nextOffset() - 1; next >= room.firstOffset(); ) {
             ReadOptions backwards = new ReadOptions(From.offset(next), PAGE_EVENTS, Duration.ZERO, true);
-            EventPage<byte[]> page = rooms.rooms().read(rooms.records(), backwards);
+            EventPage<byte[]> page = rooms.records().read(backwards);
             for (RoomEvent<byte[]> event : page.events()) {
                 if (!progress.goesOn(read++ / Math.max(1, room.length()))) {
                     return false;

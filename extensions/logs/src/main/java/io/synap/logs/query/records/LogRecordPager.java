@@ -4,7 +4,6 @@ import static io.synap.extension.command.ExtensionFields.ORDER_BY;
 import static io.synap.logs.descriptor.LogFields.COUNT;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.client.error.SynapClientException;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
@@ -13,9 +12,9 @@ import io.synap.extension.command.ExtensionFields;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.storage.RoomHandle;
+import io.synap.extension.storage.StreamIds;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,7 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
@@ -78,9 +76,7 @@ public final class LogRecordPager {
                 .thenComparingInt(Place::index);
 
         static Place of(String project, RoomEvent<byte[]> event) {
-            String id = event.streamId();
-            int dash = id.indexOf('-');
-            return new Place(Long.parseLong(id.substring(0, dash)), Long.parseLong(id.substring(dash + 1)), project, 0);
+            return new Place(StreamIds.millis(event.streamId()), StreamIds.sequence(event.streamId()), project, 0);
         }
 
         Place at(int other) {
@@ -233,14 +229,7 @@ public final class LogRecordPager {
 
     /** No events if the project has been removed meanwhile. */
     private EventPage<byte[]> read(String project, From from, int events) {
-        ProjectRooms rooms = new ProjectRooms(store.client(), project);
-        try {
-            return rooms.rooms().read(roomPrefix + project, new ReadOptions(from, events, Duration.ZERO, descending));
-        } catch (SynapClientException failed) {
-            if (!failed.is(ErrorCode.ROOM_NOT_FOUND)) {
-                throw failed;
-            }
-            return new EventPage<>(List.of(), OptionalLong.empty(), false);
-        }
+        return new RoomHandle(store.client(), roomPrefix + project)
+                .readIfExists(new ReadOptions(from, events, Duration.ZERO, descending));
     }
 }

@@ -141,7 +141,7 @@ public final class LiveTailSubscription {
         store.client()
                 .rooms(Codec.bytes())
                 .follow(
-                        store.rooms(project).records(),
+                        store.rooms(project).records().name(),
                         FollowOptions.from(From.cursor(position.ofRoom())).buffer(1))
                 .subscribe(inbox);
     }

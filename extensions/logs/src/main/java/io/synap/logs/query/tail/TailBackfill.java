@@ -46,12 +46,11 @@ final class TailBackfill {
      * @param isFull whether the tails hold as much as they may
      */
     boolean step(boolean isFull) {
-        if (offset < rooms.rooms().info(rooms.records()).firstOffset()) {
+        if (offset < rooms.records().info().firstOffset()) {
             return false;
         }
         ReadOptions backwards = new ReadOptions(From.offset(offset), STEP_EVENTS, Duration.ZERO, true);
-        List<RoomEvent<byte[]>> events =
-                rooms.rooms().read(rooms.records(), backwards).events();
+        List<RoomEvent<byte[]>> events = rooms.records().read(backwards).events();
         long turnEndNanos = System.nanoTime() + LiveTailSubscription.TURN.toNanos();
         for (RoomEvent<byte[]> event : events) {
             if (ProjectRooms.receivedMillis(event) < Math.floorDiv(form.pastFromNanos(), 1_000_000)) {

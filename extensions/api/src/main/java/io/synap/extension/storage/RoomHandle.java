@@ -1,0 +1,135 @@
+package io.synap.extension.storage;
+
+import io.synap.client.SynapClient;
+import io.synap.client.codec.Codec;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.EventPage;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.PublishedEvent;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.room.RoomSettings;
+import io.synap.client.room.Trim;
+import io.synap.client.transport.Durability;
+import io.synap.protocol.error.ErrorCode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** A blocking client for one room. Its methods throw ROOM_NOT_FOUND unless they say otherwise. Immutable, thread-safe. */
+public sealed class RoomHandle permits CompactedTable {
+    private static final int PAGE_EVENTS = 200;
+
+    final SynapClient client;
+    private final BlockingRooms<byte[]> rooms;
+    private final String name;
+
+    public RoomHandle(SynapClient client, String name) {
+        this.client = client;
+        this.rooms = client.rooms(Codec.bytes()).blocking();
+        this.name = name;
+    }
+
+    public String name() {
+        return name;
+    }
+
+    /** The same room, whose writes return when they and all earlier writes of its shard are on disk. */
+    public RoomHandle durable() {
+        return new RoomHandle(client.durable(Durability.DISK), name);
+    }
+
+    /** Creates the room or changes its settings. Returns whether it was created. */
+    public boolean getOrCreate(RoomSettings settings) {
+        return rooms.getOrCreate(name, settings);
+    }
+
+    public void deleteIfExists() {
+        StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
+    }
+
+    public RoomInfo info() {
+        return rooms.info(name);
+    }
+
+    public Optional<RoomInfo> infoIfExists() {
+        return StorageCalls.find(ErrorCode.ROOM_NOT_FOUND, this::info);
+    }
+
+    public PublishedEvent publish(NewEvent<byte[]> event) {
+        return rooms.publish(name, event);
+    }
+
+    /** Appends all events or none. */
+    public List<PublishedEvent> publishAll(List<NewEvent<byte[]>> events) {
+        return rooms.publishAll(name, events);
+    }
+
+    public RoomEvent<byte[]> get(long offset) {
+        return rooms.get(name, offset);
+    }
+
+    public EventPage<byte[]> read(ReadOptions options) {
+        return rooms.read(name, options);
+    }
+
+    /** An empty page if the room does not exist. */
+    public EventPage<byte[]> readIfExists(ReadOptions options) {
+        return StorageCalls.find(ErrorCode.ROOM_NOT_FOUND, () -> read(options))
+                .orElseGet(() -> new EventPage<>(List.of(), OptionalLong.empty(), false));
+    }
+
+    /** The first event from a position on. */
+    public Optional<RoomEvent<byte[]>> first(From from) {
+        return read(ReadOptions.from(from).limit(1)).events().stream().findFirst();
+    }
+
+    /** All events; none if the room does not exist. A key that is written meanwhile can appear again, and its last event counts. */
+    public Stream<RoomEvent<byte[]>> scan() {
+        return scan(ReadOptions.from(From.first()).limit(PAGE_EVENTS), PAGE_EVENTS);
+    }
+
+    /** As {@link #scan()}, from this first page on and in its direction. A page is on the heap as a whole. */
+    public Stream<RoomEvent<byte[]>> scan(ReadOptions first, int pageEvents) {
+        return paged(this::readIfExists, first, pageEvents);
+    }
+
+    /** The events from a position to the end. */
+    public Stream<RoomEvent<byte[]>> events(From from) {
+        return paged(this::read, ReadOptions.from(from).limit(PAGE_EVENTS), PAGE_EVENTS);
+    }
+
+    private static Stream<RoomEvent<byte[]>> paged(
+            Function<ReadOptions, EventPage<byte[]>> reader, ReadOptions first, int pageEvents) {
+        Function<EventPage<byte[]>, EventPage<byte[]>> next = page -> reader.apply(new ReadOptions(
+                From.offset(page.nextOffset().orElseThrow()), pageEvents, Duration.ZERO, first.backwards()));
+        return StorageCalls.pages(
+                        reader.apply(first),
+                        page -> Optional.of(page).filter(EventPage::more).map(next))
+                .flatMap(page -> page.events().stream());
+    }
+
+    public void remove(long offset) {
+        rooms.remove(name, offset);
+    }
+
+    /** Returns false if the event does not exist. */
+    public boolean removeIfPresent(long offset) {
+        return StorageCalls.unless(ErrorCode.EVENT_NOT_FOUND, () -> remove(offset));
+    }
+
+    /** Does not wait, so that many removals share one round trip. */
+    public CompletionStage<Void> removeAsync(long offset) {
+        return rooms.async().remove(name, offset);
+    }
+
+    public long trim(Trim trim) {
+        return rooms.trim(name, trim);
+    }
+}
