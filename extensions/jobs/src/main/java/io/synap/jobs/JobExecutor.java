@@ -92,7 +92,7 @@ final class JobExecutor {
     }
 
     private void complete(JobStore.Contents contents, JobType type, String id, Object result) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         contents.find(JobRun.class, id)
                 .map(run ->
                         run.with(run.state().as(JobRun.COMPLETED, run.state().error(), now)))

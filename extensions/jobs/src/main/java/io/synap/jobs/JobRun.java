@@ -114,8 +114,7 @@ public record JobRun(
 
     /** As the API shows it. */
     public ObjectNode json() {
-        return JobReplyFilter.compact(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return JobReplyFilter.compact(SnakeCaseJson.object()
                 .put("id", id)
                 .put("type", type)
                 .put("status", state.status())

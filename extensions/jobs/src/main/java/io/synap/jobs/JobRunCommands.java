@@ -83,8 +83,7 @@ final class JobRunCommands {
 
     /** An argument of any type; an empty object if the request does not have it. */
     static JsonNode limited(ExtensionRequest request, Field field, int bytesMax) {
-        JsonNode value =
-                request.has(field) ? request.arguments().path(field.name()) : SnakeCaseJson.MAPPER.createObjectNode();
+        JsonNode value = request.has(field) ? request.json(field) : SnakeCaseJson.object();
         if (SnakeCaseJson.write(value).length > bytesMax) {
             throw ExtensionRequest.invalid(field + " has at most " + bytesMax + " bytes as JSON");
         }
@@ -104,7 +103,7 @@ final class JobRunCommands {
                 request.line(CORRELATION_ID, given.isEmpty() ? recipient.requestId() : given),
                 request.line(CAUSATION_ID, recipient.requestId()),
                 recipient);
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         long due = now + request.integer(DELAY_MS, 0, 0, DELAY_MAX.toMillis());
         Optional<JobRun> known = contents.find(JobRun.class, id);
         if (known.isPresent()) {

@@ -170,8 +170,7 @@ final class JobRunHistory {
                 save(
                         contents,
                         type,
-                        List.of(run.with(run.state()
-                                .as(JobRun.CANCELLED, why, store.clock().millis()))),
+                        List.of(run.with(run.state().as(JobRun.CANCELLED, why, store.nowMillis()))),
                         List.of());
             } else {
                 published.add(run.with(run.state().ofMessage(Long.parseLong(id.text()))));
@@ -210,7 +209,7 @@ final class JobRunHistory {
             // The server has executed it, and has not acknowledged it yet.
             return run;
         }
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         JobRun.State state = run.state().ofMessage(message.messageId()).attempted(message.deliveriesTotal(), now);
         boolean isChanged = !run.is(status) || state.attempts() != run.state().attempts();
         boolean hasFailed =

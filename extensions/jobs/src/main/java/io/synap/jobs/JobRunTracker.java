@@ -153,14 +153,14 @@ final class JobRunTracker {
                                 .as(
                                         JobRun.UNKNOWN,
                                         "its dead letter has left the queue while some were redriven and some removed",
-                                        store.clock().millis())
+                                        store.nowMillis())
                         : run.state().ofMessage(0));
     }
 
     /** @param unseen deliveries of the run since the last look, as far as they are known */
     private JobRun ended(JobType type, JobRun run, QueueStats.Counts then, QueueStats queue, long unseen) {
         QueueStats.Counts counts = queue.counts();
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         JobRun.State state = run.state();
         if (type.runsInServer() || counts.acked() <= then.acked()) {
             return run.with(state.as(JobRun.CANCELLED, "its message was removed from the queue", now));

@@ -83,7 +83,7 @@ final class JobScheduleCommands {
                         contents -> ExtensionReply.of(json(named(contents, request, ID, Permission.READ)))));
         handlers.add(
                 JobScheduleDescriptors.UPDATE_SCHEDULE,
-                request -> update(request, before -> request.has(PAUSED) ? request.flag(PAUSED) : before.paused()));
+                request -> update(request, before -> request.flag(PAUSED, before.paused())));
         handlers.add(
                 JobScheduleDescriptors.DELETE_SCHEDULE,
                 request -> jobStore.with(
@@ -121,8 +121,7 @@ final class JobScheduleCommands {
                     "a type of job has at most " + OF_TYPE_MAX + " schedules, and a server " + SCHEDULES_MAX);
         }
         scheduler.requireCapacity(contents);
-        JobSchedule blank =
-                JobSchedule.of(id, type.id(), request.text(CRON), store.clock().millis());
+        JobSchedule blank = JobSchedule.of(id, type.id(), request.text(CRON), store.nowMillis());
         return ExtensionReply.of(json(save(contents, blank, request, request.flag(PAUSED))));
     }
 
@@ -155,7 +154,7 @@ final class JobScheduleCommands {
                 paused,
                 before.createdMs(),
                 before.position());
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         var _ = firing(given.ticks(), now);
         long after = before.position().afterMs();
         if (before.paused()
@@ -182,7 +181,7 @@ final class JobScheduleCommands {
             throw new SynapException(ErrorCode.JOB_REFUSED, "a default schedule stays; pause it instead");
         }
         contents.remove(JobSchedule.class, schedule.id());
-        return ExtensionReply.of(Map.of("id", schedule.id(), "deleted", true));
+        return ExtensionReply.deleted(schedule.id());
     }
 
     private ExtensionReply run(JobStore.Contents contents, ExtensionRequest request) {
@@ -207,7 +206,7 @@ final class JobScheduleCommands {
         if (request.has(SCHEDULE) == request.has(CRON) || (request.has(SCHEDULE) && request.has(TIME_ZONE))) {
             throw ExtensionRequest.invalid("a request has either schedule, or cron with an optional time_zone");
         }
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         JobSchedule schedule = request.has(SCHEDULE)
                 ? jobStore.with(contents -> named(contents, request, SCHEDULE, Permission.READ))
                 : JobSchedule.of("", "", request.text(CRON), now);
@@ -235,8 +234,7 @@ final class JobScheduleCommands {
     }
 
     private ObjectNode json(JobSchedule schedule) {
-        return JobReplyFilter.compact(SnakeCaseJson.MAPPER
-                        .createObjectNode()
+        return JobReplyFilter.compact(SnakeCaseJson.object()
                         .put("id", schedule.id())
                         .put("type", schedule.type())
                         .put("cron", schedule.cron())

@@ -43,7 +43,7 @@ final class JobScheduler {
 
     private List<JobSchedule> defaults() {
         if (defaults.isEmpty()) {
-            long now = store.clock().millis();
+            long now = store.nowMillis();
             defaults = Stream.of(BuiltInJobType.values())
                     .map(each -> JobSchedule.of(each.name(), each.name(), each.cron(), now)
                             .after(now + DEFAULTS_DELAY.toMillis(), settings.defaultsPaused()))
@@ -77,14 +77,14 @@ final class JobScheduler {
 
     /** Empty if nothing holds the schedule up. */
     String error(JobSchedule schedule) {
-        return schedule.position().afterMs() > store.clock().millis() + DEFAULTS_DELAY.toMillis()
+        return schedule.position().afterMs() > store.nowMillis() + DEFAULTS_DELAY.toMillis()
                 ? "the clock was set back, and the schedule waits until it has caught up"
                 : errors.getOrDefault(schedule.id(), "");
     }
 
     /** Publishes what is due, and returns the milliseconds until the next tick. */
     long publishDue() {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         List<JobSchedule> active =
                 jobStore.with(this::all).stream().filter(each -> !each.paused()).toList();
         errors.keySet().retainAll(active.stream().map(JobSchedule::id).collect(Collectors.toSet()));
@@ -93,7 +93,7 @@ final class JobScheduler {
             long tick = schedule.position().nextMs();
             next = Math.min(next, tick <= now ? attempt(schedule.id()) : tick);
         }
-        return next == CronExpression.NEVER ? next : next - store.clock().millis();
+        return next == CronExpression.NEVER ? next : next - store.nowMillis();
     }
 
     private long attempt(String id) {
@@ -120,7 +120,7 @@ final class JobScheduler {
     private long advance(JobStore.Contents contents, JobSchedule schedule) {
         JobType type = JobTypeRegistry.find(contents, schedule.type());
         long room = Math.min(JobRunHistory.BATCH_MAX, runs.requireCapacity(contents, type));
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         CronExpression cron = schedule.ticks();
         JobSchedule.Position before = schedule.position();
         long after = cron.beforeLast(schedule.missedKept(), before.afterMs(), now - schedule.lateMsMax());

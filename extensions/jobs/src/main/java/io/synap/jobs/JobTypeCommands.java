@@ -93,8 +93,7 @@ final class JobTypeCommands {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " types of jobs");
         }
         String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
-        ObjectNode json = json(
-                save(contents, JobType.of(id, handler, "", secret, store.clock().millis()), request));
+        ObjectNode json = json(save(contents, JobType.of(id, handler, "", secret, store.nowMillis()), request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 
@@ -159,8 +158,7 @@ final class JobTypeCommands {
 
     private ObjectNode json(JobType type) {
         Optional<QueueStats> queue = runs.stats(type);
-        return JobReplyFilter.compact(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return JobReplyFilter.compact(SnakeCaseJson.object()
                 .put("type", type.id())
                 .put("handler", type.handler())
                 .put("description", type.description())

@@ -76,7 +76,7 @@ final class MaintenanceJobs {
         long keptMillis = payload.has(DELETED_DAYS)
                 ? Duration.ofDays(payload.path(DELETED_DAYS).asInt()).toMillis()
                 : Long.MAX_VALUE;
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         int projects = 0;
         int files = 0;
         for (LogProjectDefinition project : store.catalogue().list(MetadataStore.PROJECTS)) {
@@ -123,12 +123,10 @@ final class MaintenanceJobs {
         List<String> problems = new ArrayList<>();
         long backlogBytes = 0;
         int behind = 0;
-        List<LogProjectDefinition> projects = store.catalogue().list(MetadataStore.PROJECTS).stream()
-                .filter(project -> project.deletedMillis() == 0)
-                .toList();
+        List<String> projects = store.catalogue().presentProjects().toList();
         Instant oldest = store.clock().instant().minus(BACKLOG_AGE_MAX);
-        for (LogProjectDefinition project : projects) {
-            RoomInfo input = new ProjectRooms(store.client(), project.id()).backlog();
+        for (String project : projects) {
+            RoomInfo input = new ProjectRooms(store.client(), project).backlog();
             backlogBytes += input.bytes();
             behind += input.oldest().filter(oldest::isAfter).isPresent() ? 1 : 0;
         }

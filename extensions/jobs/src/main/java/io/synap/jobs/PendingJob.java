@@ -27,8 +27,7 @@ record PendingJob(JobRun run, String body, long dueMs) {
 
     static PendingJob of(String id, String type, JsonNode payload, Cause cause, long now, long dueMs) {
         String correlation = cause.correlationId().isEmpty() ? id : cause.correlationId();
-        ObjectNode message = JobReplyFilter.compact(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode message = JobReplyFilter.compact(SnakeCaseJson.object()
                 .put("id", id)
                 .put("type", type)
                 .put("created_ms", now)
@@ -53,8 +52,7 @@ record PendingJob(JobRun run, String body, long dueMs) {
 
     /** The arguments of {@code queue.publish}. */
     ObjectNode publication() {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("queue", JobType.queue(run.type()))
                 .put("payload", body)
                 .put("delay_ms", Math.max(0, dueMs - run.createdMs()));

@@ -24,7 +24,7 @@ public final class AlertArgumentParser {
         if (!request.has(field)) {
             return new TreeMap<>(otherwise);
         }
-        JsonNode given = request.arguments().path(field.name());
+        JsonNode given = request.json(field);
         if (!given.isObject()
                 || given.size() > LABELS_MAX
                 || !given.valueStream().allMatch(JsonNode::isTextual)) {

@@ -16,7 +16,7 @@ public record AlertSilence(
 
     /** Those of a project that are in force. */
     public static List<AlertSilence> active(LogProjectStore store, String project) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         return store.catalogue().list(KIND, project).stream()
                 .filter(silence -> silence.state(now).equals("active"))
                 .toList();

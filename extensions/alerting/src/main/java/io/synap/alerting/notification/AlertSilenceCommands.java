@@ -17,7 +17,6 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
@@ -54,8 +53,8 @@ final class AlertSilenceCommands {
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        String project = catalogue.project(request.project()).id();
-        long now = store.clock().millis();
+        String project = store.projectId(request);
+        long now = store.nowMillis();
         if (request.has(ENDS_MS) == request.has(DURATION_MS)) {
             throw ExtensionRequest.invalid("a silence needs either ends_ms or duration_ms");
         }
@@ -81,29 +80,23 @@ final class AlertSilenceCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         return FIELDS.answer(
                 request,
-                catalogue
-                        .list(
-                                AlertSilence.KIND,
-                                catalogue.project(request.project()).id())
-                        .stream()
+                catalogue.list(AlertSilence.KIND, store.projectId(request)).stream()
                         .map(silence -> new Row(silence, silence.state(now))),
                 AlertSilenceCommands::json);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
-        String project = catalogue.project(request.project()).id();
+        String project = store.projectId(request);
         String id = request.text(ID);
-        if (catalogue.find(AlertSilence.KIND, project, id).isEmpty()) {
-            throw new SynapException(ErrorCode.SILENCE_NOT_FOUND, "the project has no silence '" + id + "'");
-        }
+        var _ = catalogue.get(AlertSilence.KIND, project, id, ErrorCode.SILENCE_NOT_FOUND);
         catalogue.remove(AlertSilence.KIND, project, id);
-        return ExtensionReply.of(Map.of("id", id, "deleted", true));
+        return ExtensionReply.deleted(id);
     }
 
     private static ObjectNode json(Row row) {
-        return SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(row.silence()).put("state", row.state());
+        return SnakeCaseJson.object(row.silence()).put("state", row.state());
     }
 }

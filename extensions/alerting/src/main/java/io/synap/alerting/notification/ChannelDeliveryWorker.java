@@ -148,7 +148,7 @@ final class ChannelDeliveryWorker {
             queues.nack(delivery, Nack.withBackoff().because(error));
         }
         (error == null ? counters.delivered : counters.failedDeliveries).increment();
-        ended(new Attempt(delivery.messageId(), store.clock().millis(), error));
+        ended(new Attempt(delivery.messageId(), store.nowMillis(), error));
     }
 
     private synchronized void ended(Attempt attempt) {

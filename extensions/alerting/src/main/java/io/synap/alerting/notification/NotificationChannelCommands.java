@@ -92,7 +92,7 @@ final class NotificationChannelCommands {
         }
         String secret =
                 type.equals(NotificationChannel.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         ObjectNode json = json(save(
                 new NotificationChannel(request.project(), id, type, "", "", secret, List.of(), 12, 5_000, now),
                 request));
@@ -140,7 +140,7 @@ final class NotificationChannelCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        String project = catalogue.project(request.project()).id();
+        String project = store.projectId(request);
         return FIELDS.answer(request, catalogue.list(NotificationChannel.KIND, project).stream(), this::json);
     }
 
@@ -152,18 +152,17 @@ final class NotificationChannelCommands {
                     "the rule '" + rules.getFirst() + "' uses the channel; change or delete the rules first");
         }
         channels.remove(channel);
-        return ExtensionReply.of(Map.of("id", channel.id(), "deleted", true));
+        return ExtensionReply.deleted(channel.id());
     }
 
     private ObjectNode json(NotificationChannel channel) {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("project", channel.project())
                 .put("id", channel.id())
                 .put("type", channel.type());
         switch (channel.type()) {
             case NotificationChannel.WEBHOOK -> json.put("url", WebhookClient.shown(channel.url()));
-            case NotificationChannel.EMAIL -> json.set("to", SnakeCaseJson.MAPPER.valueToTree(channel.to()));
+            case NotificationChannel.EMAIL -> json.set("to", SnakeCaseJson.tree(channel.to()));
             default -> json.put("room", channel.room());
         }
         channels.restoreQueue(channel.project(), channel.id());

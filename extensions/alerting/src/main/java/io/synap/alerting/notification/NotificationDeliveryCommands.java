@@ -85,7 +85,7 @@ final class NotificationDeliveryCommands {
     }
 
     private ExtensionReply test(NotificationChannel channel) throws InterruptedIOException {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         AlertOrigin origin = new AlertOrigin(
                 channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);
         AlertTransition change = new AlertTransition(
@@ -108,7 +108,7 @@ final class NotificationDeliveryCommands {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
-        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode().put("id", example.id());
+        ObjectNode json = SnakeCaseJson.object().put("id", example.id());
         json.put("status", attempt.isEmpty() ? "waiting" : "delivered");
         attempt.map(ChannelDeliveryWorker.Attempt::error)
                 .ifPresent(error -> json.put("status", "failed").put("error", error));
@@ -128,7 +128,7 @@ final class NotificationDeliveryCommands {
     private ExtensionReply list(ExtensionRequest request) {
         NotificationChannel channel = named(request);
         return FIELDS.answer(request, letters(channel), letter -> {
-            ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(letter);
+            ObjectNode json = SnakeCaseJson.object(letter);
             json.put("message_id", Long.toString(letter.messageId()));
             // Another request can have redriven it.
             StorageCalls.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {

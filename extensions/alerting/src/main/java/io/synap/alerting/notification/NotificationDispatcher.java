@@ -138,10 +138,7 @@ public final class NotificationDispatcher {
     }
 
     NotificationChannel find(String project, String id) {
-        return catalogue
-                .find(NotificationChannel.KIND, catalogue.project(project).id(), id)
-                .orElseThrow(() ->
-                        new SynapException(ErrorCode.CHANNEL_NOT_FOUND, "the project has no channel '" + id + "'"));
+        return catalogue.get(NotificationChannel.KIND, project, id, ErrorCode.CHANNEL_NOT_FOUND);
     }
 
     /** @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT */

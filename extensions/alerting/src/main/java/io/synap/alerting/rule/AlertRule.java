@@ -68,7 +68,7 @@ record AlertRule(
                 changed,
                 next,
                 request.integer(INTERVAL_MS, intervalMs, 1000, 3_600_000),
-                request.has(ENABLED) ? request.flag(ENABLED) : enabled || isNew,
+                request.flag(ENABLED, enabled || isNew),
                 createdMs,
                 now,
                 goesOn ? sinceMs : Math.max(now, sinceMs + 1),

@@ -20,7 +20,6 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -103,17 +102,13 @@ final class AlertRuleCommands {
     }
 
     private AlertRule named(ExtensionRequest request) {
-        String id = request.text(ID);
-        return catalogue
-                .find(AlertRule.KIND, catalogue.project(request.project()).id(), id)
-                .orElseThrow(
-                        () -> new SynapException(ErrorCode.RULE_NOT_FOUND, "the project has no rule '" + id + "'"));
+        return catalogue.get(AlertRule.KIND, request.project(), request.text(ID), ErrorCode.RULE_NOT_FOUND);
     }
 
     private AlertRule unused(ExtensionRequest request) {
         String id = LogProjectStore.checkId("rule", request.text(ID));
         AlertArgumentParser.checkFree(catalogue, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
-        return AlertRule.blank(request, id, store.clock().millis());
+        return AlertRule.blank(request, id, store.nowMillis());
     }
 
     /** It can read all patterns, so it must not hold up the metadata store. */
@@ -130,8 +125,8 @@ final class AlertRuleCommands {
             request.caller().requireMetrics();
         }
         ProjectRooms rooms = store.rooms(request.project());
-        AlertRule rule = before.with(
-                request, store.clock().millis(), rooms.records().info().nextOffset());
+        AlertRule rule =
+                before.with(request, store.nowMillis(), rooms.records().info().nextOffset());
         rule.origin().channels().forEach(id -> channels.require(request.project(), id));
         if (!rule.trigger().type().readsRecords()) {
             var _ = alerts.condition(rule);
@@ -162,7 +157,7 @@ final class AlertRuleCommands {
         AlertRule rule = named(request);
         catalogue.remove(AlertRule.KIND, request.project(), rule.id());
         alerts.changed(request.project());
-        return ExtensionReply.of(Map.of("id", rule.id(), "deleted", true));
+        return ExtensionReply.deleted(rule.id());
     }
 
     private ExtensionReply dryRun(ExtensionRequest request) {
@@ -170,9 +165,7 @@ final class AlertRuleCommands {
         // With a type the request is a whole rule, as for its creation.
         AlertRule before = request.has(TYPE) || !request.has(ID)
                 ? AlertRule.blank(
-                        request,
-                        LogProjectStore.checkId("rule", request.text(ID, "dry-run")),
-                        store.clock().millis())
+                        request, LogProjectStore.checkId("rule", request.text(ID, "dry-run")), store.nowMillis())
                 : named(request);
         int rules = catalogue.list(AlertRule.KIND, request.project()).size();
         return ExtensionReply.of(AlertDryRun.of(
@@ -221,10 +214,9 @@ final class AlertRuleCommands {
     private static ObjectNode json(Row row) {
         AlertRule rule = row.rule();
         AlertRuleState.Status status = row.status();
-        ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(rule.origin());
+        ObjectNode json = SnakeCaseJson.object(rule.origin());
         json.put("type", rule.trigger().type().text())
-                .setAll(SnakeCaseJson.MAPPER
-                        .<ObjectNode>valueToTree(rule.trigger())
+                .setAll(SnakeCaseJson.object(rule.trigger())
                         .retain(rule.trigger().type().arguments()));
         json.put("interval_ms", rule.intervalMs())
                 .put("enabled", rule.enabled())

@@ -130,7 +130,7 @@ final class AlertRuleEvaluator {
 
     /** See {@link AlertCondition.EvaluationContext} for the times. */
     void evaluate(long untilMillis, long awakeMillis, int groupsMax, List<AlertSilence> silences) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
         if (condition instanceof RecordAlertCondition counts) {
             counts.limitTo(now);
@@ -186,7 +186,7 @@ final class AlertRuleEvaluator {
                 condition instanceof RecordAlertCondition counts ? counts.groups() : storedGroups;
         AlertRuleState state = new AlertRuleState(origin, sinceMillis, offset, groups, status, outbox);
         storedAt = (outbox == null ? table : table.durable()).put("state", origin.id(), state);
-        storedMillis = store.clock().millis();
+        storedMillis = store.nowMillis();
         storedOffset = offset;
     }
 

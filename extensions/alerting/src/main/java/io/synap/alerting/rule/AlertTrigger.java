@@ -99,7 +99,7 @@ record AlertTrigger(
                 request.texts(GROUP_BY, groupBy, GROUP_LABELS_MAX),
                 request.integer(
                         WINDOW_MS, windowMs, 1000, type == AlertRuleType.ANOMALY ? HOUR_MILLIS : 7 * 24 * HOUR_MILLIS),
-                request.has(THRESHOLD) ? number(request.arguments().path(THRESHOLD.name())) : threshold,
+                request.has(THRESHOLD) ? number(request.json(THRESHOLD)) : threshold,
                 AnomalySensitivity.of(request.text(SENSITIVITY, sensitivity)).text(),
                 request.text(QUERY, query),
                 request.choice(OPERATOR, operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
@@ -131,9 +131,7 @@ record AlertTrigger(
         if (type == AlertRuleType.RATE && threshold < 0) {
             throw ExtensionRequest.invalid("the threshold of a rate must not be negative");
         }
-        if (query.length() > QUERY_CHARS_MAX) {
-            throw ExtensionRequest.invalid("query has at most " + QUERY_CHARS_MAX + " characters");
-        }
+        ExtensionRequest.checkLength("query", query, QUERY_CHARS_MAX);
     }
 
     boolean isForUnseen() {
@@ -154,7 +152,7 @@ record AlertTrigger(
 
     /** The filters as the arguments of a list. */
     ObjectNode filterArguments() {
-        ObjectNode arguments = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode arguments = SnakeCaseJson.object();
         filters.forEach((name, value) -> {
             if (name.startsWith(PATTERN_ID)) {
                 throw ExtensionRequest.invalid("filters cannot name a pattern; use the argument pattern_id");

@@ -23,7 +23,7 @@ record AnomalyAlertCondition(LogProjectStore store, String project, AlertTrigger
 
     @Override
     public Optional<Outcome> evaluate(EvaluationContext moment) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         if (now - moment.millis() > BEHIND_MILLIS_MAX) {
             return Optional.empty();
         }

@@ -43,7 +43,7 @@ final class CommittedRecordReader {
         this.store = store;
         this.rooms = rooms;
         // In this order: what has left the input is among the records.
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         RoomEvent<byte[]> waiting = rooms.input().first(From.first()).orElse(null);
         waitingId = waiting != null ? waiting.streamId() : null;
         untilMillis = waiting != null ? Math.min(now, ProjectRooms.receivedMillis(waiting)) : now;
@@ -73,12 +73,11 @@ final class CommittedRecordReader {
 
     /** Emits at least one event if there is one. Returns false if {@code progress} has ended the reading. */
     boolean read(From from, Consumer<Event> reader, FilteredRecordScan.Progress progress) {
-        LogRecordQuery all = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.MAPPER.createObjectNode());
+        LogRecordQuery all = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.object());
         Iterator<RoomEvent<byte[]>> events = rooms.records().events(from).iterator();
         for (boolean isFirst = true; events.hasNext(); isFirst = false) {
             RoomEvent<byte[]> event = events.next();
-            long received =
-                    Math.min(ProjectRooms.receivedMillis(event), store.clock().millis());
+            long received = Math.min(ProjectRooms.receivedMillis(event), store.nowMillis());
             if (event.offset() >= endOffset()
                     || (waitingId != null && !StreamIds.isBefore(event.streamId(), waitingId))) {
                 break;

@@ -72,7 +72,7 @@ final class ProjectAlertEvaluator {
     }
 
     boolean isDue() {
-        long wait = dueMillis.get() - store.clock().millis();
+        long wait = dueMillis.get() - store.nowMillis();
         return !closed && (wait <= 0 || wait > TURN_EVERY_MILLIS);
     }
 
@@ -95,7 +95,7 @@ final class ProjectAlertEvaluator {
 
     /** @param groupsMax of all its rules together */
     synchronized void runTimeSlice(int groupsMax) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         dueMillis.set(now + TURN_EVERY_MILLIS);
         try {
             if (!closed && store.catalogue().isPresent(rooms.project())) {
@@ -154,7 +154,7 @@ final class ProjectAlertEvaluator {
                 runs.remove(each.getKey());
             }
         }
-        long end = store.clock().millis();
+        long end = store.nowMillis();
         return hasReadAll
                 ? runs.values().stream()
                         .mapToLong(run -> run.dueMillis(end))

@@ -68,7 +68,7 @@ final class RequestAlertCondition implements AlertCondition {
         if (RollupQuery.lagMillis(store, project) > BEHIND_MILLIS_MAX) {
             return Optional.empty();
         }
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         if (trigger.metric().equals("count") && !trigger.operator().startsWith("gt")) {
             return Optional.of(Outcome.limited(lacking(moment, minute(now)).values(), moment));
         }

@@ -46,8 +46,7 @@ public final class RequestIngestCommands {
         return ExtensionReply.of(receive(
                 request,
                 "http",
-                (body, shipment) -> new RequestRecordJsonDecoder(
-                                shipment, geography, store.clock().millis())
+                (body, shipment) -> new RequestRecordJsonDecoder(shipment, geography, store.nowMillis())
                         .read(IngestTextDecoder.contentType(request), body)));
     }
 
@@ -55,8 +54,7 @@ public final class RequestIngestCommands {
         RequestIngestBatch.Receipt receipt = receive(
                 request,
                 "otlp",
-                (body, shipment) -> new OtlpSpanDecoder(
-                                shipment, geography, store.clock().millis())
+                (body, shipment) -> new OtlpSpanDecoder(shipment, geography, store.nowMillis())
                         .read(OtlpLogsProtocol.export(request, body)));
         String message = receipt.rejected() == 0
                 ? ""

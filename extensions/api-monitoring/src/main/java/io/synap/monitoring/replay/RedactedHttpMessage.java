@@ -20,7 +20,7 @@ record RedactedHttpMessage(Map<String, String> headers, String body, boolean tru
 
     /** @param prefix of the names of the fields */
     ObjectNode addTo(ObjectNode json, String prefix) {
-        json.set(prefix + "headers", SnakeCaseJson.MAPPER.valueToTree(headers));
+        json.set(prefix + "headers", SnakeCaseJson.tree(headers));
         return json.put(prefix + "body", body)
                 .put(prefix + "body_truncated", truncated)
                 .put(prefix + "body_binary", binary);

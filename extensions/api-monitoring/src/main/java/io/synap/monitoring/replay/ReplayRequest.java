@@ -73,7 +73,7 @@ final class ReplayRequest {
         if (!TOKEN.matcher(method).matches() || method.matches("(?i)CONNECT|TRACE")) {
             throw ReplayTargetAllowlist.refused("the method " + method + " is not replayed");
         }
-        path = limited("path", request.text(PATH, snapshot.text("path")), PATH_CHARS_MAX);
+        path = request.text(PATH, snapshot.text("path"), PATH_CHARS_MAX);
         var _ = keeps("/path", path, false);
         query = query(snapshot.content().query());
         headers(snapshot.content().request().headers());
@@ -101,7 +101,7 @@ final class ReplayRequest {
 
     /** A text replaces the query. An object sets parameters, and removes those that are null. */
     private String query(String recorded) {
-        boolean isWhole = request.arguments().path(QUERY.name()).isTextual();
+        boolean isWhole = request.json(QUERY).isTextual();
         Map<String, JsonNode> changes = isWhole ? Map.of() : changes(QUERY);
         List<String> pairs = new ArrayList<>();
         Set<String> set = new HashSet<>();
@@ -122,7 +122,8 @@ final class ReplayRequest {
         return pairs.stream()
                 .filter(pair -> !pair.isEmpty() && keeps("/query/" + nameOf(pair), pair, true))
                 .collect(Collectors.collectingAndThen(
-                        Collectors.joining("&"), text -> limited("query", text, 4 * TEXT_CHARS_MAX)));
+                        Collectors.joining("&"),
+                        text -> ExtensionRequest.checkLength("query", text, 4 * TEXT_CHARS_MAX)));
     }
 
     private static String nameOf(String pair) {
@@ -164,7 +165,7 @@ final class ReplayRequest {
     }
 
     private Map<String, JsonNode> changes(Field field) {
-        JsonNode given = request.arguments().path(field.name());
+        JsonNode given = request.json(field);
         if (request.has(field)
                 && (!given.isObject()
                         || given.size() > CHANGES_MAX
@@ -173,12 +174,13 @@ final class ReplayRequest {
         }
         Map<String, JsonNode> changes = new LinkedHashMap<>();
         given.forEachEntry(changes::put);
-        changes.values().forEach(value -> limited("a value of " + field, value.asText(), TEXT_CHARS_MAX));
+        changes.values()
+                .forEach(value -> ExtensionRequest.checkLength("a value of " + field, value.asText(), TEXT_CHARS_MAX));
         return changes;
     }
 
     private byte[] body(RedactedHttpMessage recorded) {
-        JsonNode given = request.arguments().path(BODY.name());
+        JsonNode given = request.json(BODY);
         String encoding = request.text(BODY_ENCODING, "text");
         if (!encoding.equals("text") && !(encoding.equals("base64") && !given.isContainerNode())) {
             throw ExtensionRequest.invalid("body_encoding must be text, or base64 with a body that is a string");
@@ -204,12 +206,5 @@ final class ReplayRequest {
         }
         var _ = keeps("/body", new String(bytes, StandardCharsets.UTF_8), false);
         return bytes;
-    }
-
-    private static String limited(String name, String text, int charsMax) {
-        if (text.length() > charsMax) {
-            throw ExtensionRequest.invalid(name + " has at most " + charsMax + " characters");
-        }
-        return text;
     }
 }

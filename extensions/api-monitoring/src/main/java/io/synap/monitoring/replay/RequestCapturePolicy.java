@@ -13,12 +13,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.HttpRequestRecord;
-import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
@@ -77,19 +75,18 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
 
     /** The argument {@code ignore}. */
     static List<String> ignored(ExtensionRequest request) {
-        return FullScanRunner.texts(request, IGNORE, ITEMS_MAX).stream()
+        return request.list(IGNORE, ITEMS_MAX).stream()
                 .map(text -> PathGlob.of("a path to ignore", text).text())
                 .toList();
     }
 
     private static List<Rule> rules(ExtensionRequest request) {
-        JsonNode given = request.arguments().path(RULES.name());
+        JsonNode given = request.json(RULES);
         if (!given.isArray() || given.size() > ITEMS_MAX || !given.valueStream().allMatch(JsonNode::isObject)) {
             throw ExtensionRequest.invalid("rules must be an array of at most " + ITEMS_MAX + " objects");
         }
         return given.valueStream()
-                .map(each -> rule(new ExtensionRequest(
-                        (ObjectNode) each, Map.of(), request.body(), request.caller(), request.heap())))
+                .map(each -> rule(request.with((ObjectNode) each)))
                 .toList();
     }
 

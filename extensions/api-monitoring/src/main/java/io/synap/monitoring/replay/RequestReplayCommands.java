@@ -1,6 +1,5 @@
 package io.synap.monitoring.replay;
 
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.monitoring.descriptor.ReplayDescriptors.ID;
 import static io.synap.monitoring.descriptor.ReplayDescriptors.ORDER_BY;
 import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
@@ -12,9 +11,7 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.monitoring.descriptor.ReplayDescriptors;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -23,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** Lists, shows, deletes and replays snapshots, and sets which a project keeps. Thread-safe. */
 public final class RequestReplayCommands {
@@ -64,11 +60,7 @@ public final class RequestReplayCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        Stream<LogProjectDefinition> projects = request.has(PROJECT)
-                ? Stream.of(store.catalogue().project(request.project()))
-                : store.catalogue().list(MetadataStore.PROJECTS).stream()
-                        .filter(each ->
-                                each.deletedMillis() == 0 && request.caller().may(Permission.READ, each.id()));
+        List<String> projects = store.readableProjects(request);
         if (List.of("query", "body", "response_body").contains(request.text(ORDER_BY, ""))) {
             throw ExtensionRequest.invalid("snapshots cannot be ordered by their query or their bodies");
         }
@@ -77,10 +69,8 @@ public final class RequestReplayCommands {
         ObjectNode paging = request.arguments().deepCopy().retain("order_by", "order", "limit", "offset", "cursor");
         try (ListHeap heap = new ListHeap(request)) {
             return RequestSnapshot.FIELDS.answer(
-                    new ExtensionRequest(paging, request.headers(), request.body(), request.caller(), request.heap()),
-                    projects.flatMap(project -> snapshots.all(project.id()))
-                            .filter(filter)
-                            .map(heap::keep),
+                    request.with(paging),
+                    projects.stream().flatMap(snapshots::all).filter(filter).map(heap::keep),
                     RequestSnapshot::summary);
         }
     }
@@ -119,8 +109,7 @@ public final class RequestReplayCommands {
         String id = id(request, Permission.CONFIGURE);
         snapshots.remove(id);
         request.caller().audit("replay.deleted", Map.of("project", RequestSnapshotStore.projectOf(id), "snapshot", id));
-        return ExtensionReply.of(
-                SnakeCaseJson.MAPPER.createObjectNode().put("id", id).put("deleted", true));
+        return ExtensionReply.deleted(id);
     }
 
     private ExtensionReply send(ExtensionRequest request) {
@@ -166,11 +155,9 @@ public final class RequestReplayCommands {
     }
 
     private ExtensionReply settings(String project) {
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return ExtensionReply.of(SnakeCaseJson.object()
                 .put("project", project)
-                .<ObjectNode>setAll(
-                        SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(RequestCapturePolicy.of(store, project)))
+                .<ObjectNode>setAll(SnakeCaseJson.object(RequestCapturePolicy.of(store, project)))
                 .set("statistics", snapshots.statistics(project)));
     }
 }

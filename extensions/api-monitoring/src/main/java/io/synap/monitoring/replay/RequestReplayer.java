@@ -99,8 +99,7 @@ final class RequestReplayer {
         long start = System.nanoTime();
         Response response = send(
                 url, outgoing, redactor.readBytesMax(), () -> request.caller().audit("replay.started", facts));
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("id", snapshot.id())
                 .put("method", outgoing.method)
                 .put("url", facts.get("target") + path + (query.isEmpty() ? "" : "?" + query))
@@ -111,8 +110,8 @@ final class RequestReplayer {
         redactor.learn(response.headers);
         RedactedHttpMessage replayed = redactor.thoroughly(() -> redactor.message("response_", response.headers, body));
         replayed.addTo(json, "response_");
-        json.set("redacted", SnakeCaseJson.MAPPER.valueToTree(redactor.places()));
-        json.set("omitted", SnakeCaseJson.MAPPER.valueToTree(outgoing.omitted));
+        json.set("redacted", SnakeCaseJson.tree(redactor.places()));
+        json.set("omitted", SnakeCaseJson.tree(outgoing.omitted));
         RequestSnapshot.Content recorded = snapshot.content();
         Pattern placeholder =
                 HttpRedactor.placeholders(Stream.concat(recorded.kinds().stream(), redactor.kinds().stream())

@@ -47,8 +47,7 @@ final class RequestSnapshot {
     RequestSnapshot(String project, RoomEvent<byte[]> event) {
         byte[] stored = event.value();
         offset = event.offset();
-        summary = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        summary = SnakeCaseJson.object()
                 .put("id", project + "-" + event.streamId())
                 .put("project", project)
                 .setAll(SnakeCaseJson.read(stored, ObjectNode.class));
@@ -172,6 +171,6 @@ final class RequestSnapshot {
         ObjectNode json = summary.deepCopy().put("query", content().query());
         content().request().addTo(json, "");
         content().response().addTo(json, "response_");
-        return json.set("redacted", SnakeCaseJson.MAPPER.valueToTree(content().redacted()));
+        return json.set("redacted", SnakeCaseJson.tree(content().redacted()));
     }
 }

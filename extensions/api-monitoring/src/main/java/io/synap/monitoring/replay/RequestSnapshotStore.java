@@ -68,7 +68,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
         private long filledMillis;
 
         synchronized boolean takeToken() {
-            long now = store.clock().millis();
+            long now = store.nowMillis();
             double seconds = Math.max(0, now - filledMillis) / 1000.0;
             int rate = settings.snapshotsPerSecond();
             tokens = Math.min(rate * BURST_SECONDS, tokens + seconds * rate);
@@ -92,7 +92,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
         this.settings = settings;
         this.counters = counters;
         this.store = store;
-        this.random = new Random(store.clock().millis());
+        this.random = new Random(store.nowMillis());
     }
 
     /** Returns when the snapshots are on disk. A failure only counts, because a sender that repeats its batch repeats the records. */
@@ -167,8 +167,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
     ObjectNode statistics(String project) {
         Optional<RoomInfo> room = store.rooms(project).snapshots().infoIfExists();
         Tally tally = tally(project);
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return SnakeCaseJson.object()
                 .put("snapshots", room.map(RoomInfo::length).orElse(0L))
                 .put("bytes", room.map(RoomInfo::bytes).orElse(0L))
                 .put("stored", tally.counts.stored.sum())

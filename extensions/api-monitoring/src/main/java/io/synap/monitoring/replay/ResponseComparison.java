@@ -39,7 +39,7 @@ final class ResponseComparison {
 
     private final List<PathGlob> ignored;
     private final Pattern placeholder;
-    private final ObjectNode result = SnakeCaseJson.MAPPER.createObjectNode();
+    private final ObjectNode result = SnakeCaseJson.object();
 
     /** Where the structure differs. Values are not compared there. */
     private final Set<String> reported = new HashSet<>();

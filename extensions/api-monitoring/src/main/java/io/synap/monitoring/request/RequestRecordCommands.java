@@ -1,6 +1,5 @@
 package io.synap.monitoring.request;
 
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.monitoring.descriptor.RequestRecordDescriptors.FROM;
 import static io.synap.monitoring.descriptor.RequestRecordDescriptors.TO;
 
@@ -14,7 +13,6 @@ import io.synap.logs.query.records.LogRecordPager;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.monitoring.descriptor.RequestRecordDescriptors;
-import io.synap.protocol.command.Permission;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -79,12 +77,7 @@ public final class RequestRecordCommands {
         long to = request.time(TO, Long.MAX_VALUE);
         Predicate<Found> filter = FIELDS.filter(request.arguments())
                 .and(row -> row.record.timeMillis() >= from && row.record.timeMillis() < to);
-        List<String> projects = request.has(PROJECT)
-                ? List.of(store.catalogue().project(request.project()).id())
-                : store.catalogue()
-                        .presentProjects()
-                        .filter(id -> request.caller().may(Permission.READ, id))
-                        .toList();
+        List<String> projects = store.readableProjects(request);
         return new LogRecordPager(store, request, ProjectRooms.REQUESTS, project -> event -> {
                     List<HttpRequestRecord> records = RequestBatchEncoder.canOverlap(event, from, to)
                             ? RequestBatchDecoder.records(event)

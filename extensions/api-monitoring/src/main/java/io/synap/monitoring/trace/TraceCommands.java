@@ -1,7 +1,6 @@
 package io.synap.monitoring.trace;
 
 import static io.synap.monitoring.descriptor.TraceDescriptors.CORRELATION_ID;
-import static io.synap.monitoring.descriptor.TraceDescriptors.PROJECT;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
@@ -14,7 +13,6 @@ import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.descriptor.TraceDescriptors;
 import io.synap.monitoring.replay.RequestSnapshotStore;
-import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayDeque;
@@ -62,7 +60,7 @@ public final class TraceCommands {
         if (id.isEmpty() || id.length() > TraceNode.TEXT_CHARS_MAX) {
             throw ExtensionRequest.invalid("correlation_id must have 1 to " + TraceNode.TEXT_CHARS_MAX + " characters");
         }
-        TraceSearchState chain = new TraceSearchState(request, projects(request));
+        TraceSearchState chain = new TraceSearchState(request, store.readableProjects(request));
         try {
             if (!searches.tryAcquire(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new SynapException(ErrorCode.TOO_MANY_REQUESTS, "too many traces at once; retry later");
@@ -76,15 +74,6 @@ public final class TraceCommands {
         } finally {
             searches.release();
         }
-    }
-
-    private List<String> projects(ExtensionRequest request) {
-        return request.has(PROJECT)
-                ? List.of(store.catalogue().project(request.project()).id())
-                : store.catalogue()
-                        .presentProjects()
-                        .filter(project -> request.caller().may(Permission.READ, project))
-                        .toList();
     }
 
     /** A second round looks for the other correlation ids and trace ids of what the first has found. */
@@ -112,10 +101,10 @@ public final class TraceCommands {
                 .collect(Collectors.groupingBy(node -> node.json.get("project").asText()))
                 .forEach((project, requests) -> TraceRequestScan.addSnapshots(snapshots, project, requests));
 
-        ObjectNode answer = SnakeCaseJson.MAPPER.createObjectNode().put("correlation_id", id);
+        ObjectNode answer = SnakeCaseJson.object().put("correlation_id", id);
         ids.forEach(answer.putArray("ids")::add);
         answer.put("count", chain.nodes().size()).set("nodes", new TraceTreeBuilder(chain).roots());
-        return answer.set("incomplete", SnakeCaseJson.MAPPER.valueToTree(chain.gaps));
+        return answer.set("incomplete", SnakeCaseJson.tree(chain.gaps));
     }
 
     private void search(TraceSearchState chain, Set<String> ids) {

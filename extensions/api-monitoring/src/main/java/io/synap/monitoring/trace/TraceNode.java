@@ -33,7 +33,7 @@ final class TraceNode {
     final String key;
 
     final long timeMillis;
-    final ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
+    final ObjectNode json = SnakeCaseJson.object();
     /** By these other nodes can name it. */
     final List<String> names = new ArrayList<>();
     /** The first one that exists is its parent. */

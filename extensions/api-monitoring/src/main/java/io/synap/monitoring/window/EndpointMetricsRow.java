@@ -37,10 +37,7 @@ public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey e
     }
 
     static ObjectNode range(long startMillis, long endMillis) {
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
-                .put("windowStart", time(startMillis))
-                .put("windowEnd", time(endMillis));
+        return SnakeCaseJson.object().put("windowStart", time(startMillis)).put("windowEnd", time(endMillis));
     }
 
     public ObjectNode json() {

@@ -42,7 +42,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     }
 
     private static long time(ExtensionRequest request, Field field, long otherwise) {
-        String text = request.arguments().path(field.name()).asText();
+        String text = request.json(field).asText();
         long millis = DATE.matcher(text).matches()
                 ? ListQuerySchema.millis(field.name(), text + "T00:00:00Z")
                 : request.time(field, otherwise);
@@ -57,8 +57,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
         if (!request.has(WINDOW_SIZE)) {
             return 0;
         }
-        Matcher parts =
-                SIZE.matcher(request.arguments().path(WINDOW_SIZE.name()).asText());
+        Matcher parts = SIZE.matcher(request.json(WINDOW_SIZE).asText());
         long number = parts.matches() ? Long.parseLong(parts.group(1)) : 0;
         long millis = number == 0
                 ? 0

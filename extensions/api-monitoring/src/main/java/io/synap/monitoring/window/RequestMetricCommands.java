@@ -69,7 +69,7 @@ public final class RequestMetricCommands {
     }
 
     private QueryTimeRange range(ExtensionRequest request) {
-        return QueryTimeRange.of(request, store.clock().millis(), RollupResolution.HOUR.millis);
+        return QueryTimeRange.of(request, store.nowMillis(), RollupResolution.HOUR.millis);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
@@ -87,8 +87,9 @@ public final class RequestMetricCommands {
                 level.ceiling(range.toMillis()),
                 EndpointMetricsRow.OF_WINDOW.filter(request.arguments()),
                 ROWS_MAX);
-        ExtensionReply reply = EndpointMetricsRow.OF_WINDOW.answer(request, rows.stream(), EndpointMetricsRow::json);
-        metadata(reply).put("partial", reading.isPartial());
+        ExtensionReply.Value reply =
+                EndpointMetricsRow.OF_WINDOW.answer(request, rows.stream(), EndpointMetricsRow::json);
+        reply.metadata().put("partial", reading.isPartial());
         return reply;
     }
 
@@ -107,10 +108,10 @@ public final class RequestMetricCommands {
         RollupResolution level = RollupResolution.dividing(size);
         Map<Long, RequestAggregate> sums = reading.sums(
                 range.fromMillis(), range.toMillis(), level, (span, _) -> span.startMs() / size, point -> point);
-        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode json = SnakeCaseJson.object();
         ArrayNode data = json.putArray("data");
         RequestAggregate total = new RequestAggregate();
-        String endpoint = request.arguments().path(ENDPOINT.name()).textValue();
+        String endpoint = request.json(ENDPOINT).textValue();
         for (long point = first; point < end; point++) {
             RequestAggregate totals = sums.getOrDefault(point, new RequestAggregate());
             total.add(totals.encode());
@@ -165,14 +166,10 @@ public final class RequestMetricCommands {
         reading.read(
                 range.fromMillis(), range.toMillis(), RollupResolution.DAY, (_, series) -> all.add(series.totals()));
         // The filters on endpoints are applied already.
-        ObjectNode own = request.arguments().objectNode();
-        request.arguments().forEachEntry((name, value) -> {
-            if (!EndpointKey.isFilter(name)) {
-                own.set(name, value);
-            }
-        });
-        ExtensionReply reply = COUNTRY_FIELDS.answer(
-                new ExtensionRequest(own, request.headers(), request.body(), request.caller(), request.heap()),
+        ObjectNode own = request.arguments().deepCopy();
+        own.properties().removeIf(each -> EndpointKey.isFilter(each.getKey()));
+        ExtensionReply.Value reply = COUNTRY_FIELDS.answer(
+                request.with(own),
                 all.countries(),
                 each -> own.objectNode()
                         .put("country", each.getKey().isEmpty() ? null : each.getKey())
@@ -181,15 +178,11 @@ public final class RequestMetricCommands {
         return described(reply, range, reading);
     }
 
-    private static ExtensionReply described(ExtensionReply list, QueryTimeRange range, RollupQuery reading) {
+    private static ExtensionReply described(ExtensionReply.Value list, QueryTimeRange range, RollupQuery reading) {
         range.writeTo(
-                metadata(list),
+                list.metadata(),
                 reading.isPartial() || range.fromMillis() < reading.keptFromMillis(RollupResolution.DAY));
         return list;
-    }
-
-    private static ObjectNode metadata(ExtensionReply list) {
-        return ((ExtensionReply.Value) list).json().withObjectProperty("metadata");
     }
 
     private ExtensionReply status(ExtensionRequest request) {

@@ -95,8 +95,7 @@ public final class RequestMetricFeed {
     private void plan(LogProjectStore store) {
         List<String> projects = limited(RollupQuery.projects(store, arguments, mayRead));
         seen.keySet().retainAll(Set.copyOf(projects));
-        long first =
-                hasStarted ? 0 : RollupResolution.MINUTE.floor(store.clock().millis());
+        long first = hasStarted ? 0 : RollupResolution.MINUTE.floor(store.nowMillis());
         hasStarted = true;
         RollupStore.openRooms(store, projects).forEach((project, room) -> {
             Seen known = seen.get(project);

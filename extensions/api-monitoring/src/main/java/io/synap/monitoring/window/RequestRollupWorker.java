@@ -140,7 +140,7 @@ public final class RequestRollupWorker {
         Set<String> behind = new HashSet<>();
         do {
             for (String project : List.copyOf(due.keySet())) {
-                long now = store.clock().millis();
+                long now = store.nowMillis();
                 behind.remove(project);
                 if (!own.isShutdown() && due.getOrDefault(project, Long.MAX_VALUE) <= now) {
                     // A message that arrives during the step adds it again.

@@ -64,7 +64,7 @@ public final class RollupQuery {
     public static long lagMillis(LogProjectStore store, String project) {
         return new RequestRecordStore(store, project)
                 .read(From.offset(new RollupStore(store, project).progress().offset())).stream()
-                        .mapToLong(event -> Math.max(0, store.clock().millis() - ProjectRooms.receivedMillis(event)))
+                        .mapToLong(event -> Math.max(0, store.nowMillis() - ProjectRooms.receivedMillis(event)))
                         .findFirst()
                         .orElse(0);
     }

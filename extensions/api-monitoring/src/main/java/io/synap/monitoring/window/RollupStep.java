@@ -174,8 +174,7 @@ final class RollupStep {
             }
             for (RoomEvent<byte[]> event : page) {
                 // Stream ids stand still after the clock was set back.
-                long received = Math.min(
-                        ProjectRooms.receivedMillis(event), store.clock().millis());
+                long received = Math.min(ProjectRooms.receivedMillis(event), store.nowMillis());
                 firstMillis = Math.min(firstMillis, received);
                 // The batches of one minute bound the number of open windows.
                 if (received - firstMillis > RollupResolution.MINUTE.millis

@@ -184,7 +184,7 @@ final class RollupStore {
         }
         create(level, settings);
         long age = level.kept(settings).age().toMillis();
-        long start = Math.max(0, store.clock().millis() - age - level.millis);
+        long start = Math.max(0, store.nowMillis() - age - level.millis);
         return room(level).trim(new Trim.BeforeStreamId(start + "-0"));
     }
 

@@ -1,6 +1,7 @@
 package io.synap.extension.command;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.command.CommandTrait;
 import java.io.IOException;
@@ -11,7 +12,12 @@ import java.util.Map;
 /** The reply to a {@link ExtensionRequest}. */
 public sealed interface ExtensionReply {
     /** @param status 0 for that of the command */
-    record Value(int status, JsonNode json) implements ExtensionReply {}
+    record Value(int status, JsonNode json) implements ExtensionReply {
+        /** The metadata of a list, to which the handler may add. */
+        public ObjectNode metadata() {
+            return json.withObjectProperty("metadata");
+        }
+    }
 
     /**
      * An answer in the form of another protocol, for commands that only have routes.
@@ -45,6 +51,10 @@ public sealed interface ExtensionReply {
     }
 
     static ExtensionReply of(int status, Object value) {
-        return new Value(status, value instanceof JsonNode json ? json : SnakeCaseJson.MAPPER.valueToTree(value));
+        return new Value(status, SnakeCaseJson.tree(value));
+    }
+
+    static ExtensionReply deleted(String id) {
+        return of(SnakeCaseJson.object().put("id", id).put("deleted", true));
     }
 }

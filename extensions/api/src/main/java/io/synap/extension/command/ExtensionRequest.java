@@ -125,6 +125,11 @@ public record ExtensionRequest(
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 
+    /** The same request with other arguments. */
+    public ExtensionRequest with(ObjectNode others) {
+        return new ExtensionRequest(others, headers, body, caller, heap);
+    }
+
     public String project() {
         return text(PROJECT);
     }
@@ -158,8 +163,13 @@ public record ExtensionRequest(
         return arguments.hasNonNull(field.name());
     }
 
+    /** A missing node if the request does not have it. */
+    public JsonNode json(Field field) {
+        return arguments.path(field.name());
+    }
+
     public String text(Field field) {
-        JsonNode value = arguments.path(field.name());
+        JsonNode value = json(field);
         if (!value.isTextual()) {
             throw invalid(field + (has(field) ? " must be a string" : " is missing"));
         }
@@ -168,6 +178,26 @@ public record ExtensionRequest(
 
     public String text(Field field, String otherwise) {
         return has(field) ? text(field) : otherwise;
+    }
+
+    public String text(Field field, String otherwise, int charsMax) {
+        return checkLength(field.name(), text(field, otherwise), charsMax);
+    }
+
+    public static String checkLength(String name, String text, int charsMax) {
+        if (text.length() > charsMax) {
+            throw invalid(name + " has at most " + charsMax + " characters");
+        }
+        return text;
+    }
+
+    /** A display name, without surrounding blanks; empty if the request does not have it. */
+    public String name(Field field, int charsMax) {
+        String name = text(field, "").strip();
+        if (name.length() > charsMax || name.chars().anyMatch(Character::isISOControl)) {
+            throw invalid(field + " has at most " + charsMax + " characters, and no control characters");
+        }
+        return name;
     }
 
     /** Within the range that the field declares. */
@@ -217,6 +247,10 @@ public record ExtensionRequest(
                 };
     }
 
+    public boolean flag(Field field, boolean otherwise) {
+        return has(field) ? flag(field) : otherwise;
+    }
+
     /** A short text without line breaks. */
     public String line(Field field, String otherwise) {
         return checkLine(field.name(), text(field, otherwise));
@@ -243,7 +277,7 @@ public record ExtensionRequest(
         if (!has(field)) {
             return otherwise;
         }
-        JsonNode given = arguments.path(field.name());
+        JsonNode given = json(field);
         if (!given.isArray() || given.size() > max || !given.valueStream().allMatch(JsonNode::isTextual)) {
             throw invalid(field + " must be an array of at most " + max + " strings");
         }
@@ -251,5 +285,19 @@ public record ExtensionRequest(
                 .map(each -> checkLine(field.name(), each.asText()))
                 .distinct()
                 .toList();
+    }
+
+    /** An array of texts, or one text with commas between them. Empty if the request does not have it. */
+    public List<String> list(Field field, int max) {
+        JsonNode value = json(field);
+        List<String> all = !has(field)
+                ? List.of()
+                : value.isArray()
+                        ? value.valueStream().map(JsonNode::asText).toList()
+                        : List.of(text(field).split(",", -1));
+        if (all.size() > max) {
+            throw invalid(field + " has at most " + max + " items");
+        }
+        return all;
     }
 }

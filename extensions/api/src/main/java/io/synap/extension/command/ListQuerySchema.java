@@ -227,7 +227,7 @@ public final class ListQuerySchema<T> {
      *
      * @param view makes a record, a map or a JSON tree of a row of the page
      */
-    public ExtensionReply answer(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
+    public ExtensionReply.Value answer(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
         Predicate<T> filter = filter(request.arguments());
         FilterableField<T> by = field(request.text(ORDER_BY, order.field()));
         Order wanted = new Order(
@@ -281,9 +281,9 @@ public final class ListQuerySchema<T> {
      */
     public static ExtensionReply.Value page(
             ExtensionRequest request, List<?> data, @Nullable Long total, @Nullable String cursor) {
-        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode json = SnakeCaseJson.object();
         ArrayNode array = json.putArray("data");
-        data.forEach(row -> array.add(row instanceof JsonNode tree ? tree : SnakeCaseJson.MAPPER.valueToTree(row)));
+        data.forEach(row -> array.add(SnakeCaseJson.tree(row)));
         json.putNull("error")
                 .putObject("metadata")
                 .put("limit", limit(request))

@@ -29,8 +29,7 @@ public record GeoLocation(String country, String region, String city, double lat
     }
 
     public ObjectNode json() {
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return SnakeCaseJson.object()
                 .put("country", country.isEmpty() ? null : country)
                 .put("region", region.isEmpty() ? null : region)
                 .put("city", city.isEmpty() ? null : city)

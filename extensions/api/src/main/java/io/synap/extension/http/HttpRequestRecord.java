@@ -101,8 +101,7 @@ public record HttpRequestRecord(
 
     /** With the names that services send; a text that is not known is null. */
     public ObjectNode json() {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("time_ms", timeMillis)
                 .put("method", method)
                 .put("endpoint", endpoint)

@@ -89,7 +89,7 @@ public final class TextRedactor {
                     .addAll(array.valueStream().map(this::copy).toList());
         }
         if (json instanceof ObjectNode object) {
-            ObjectNode copy = SnakeCaseJson.MAPPER.createObjectNode();
+            ObjectNode copy = SnakeCaseJson.object();
             object.forEachEntry(
                     (name, value) -> copy.set(apply(name), field(InvisibleCharacterFilter.of(name), value)));
             return copy;

@@ -1,10 +1,12 @@
 package io.synap.extension.text;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -17,6 +19,20 @@ public final class SnakeCaseJson {
             .build();
 
     private SnakeCaseJson() {}
+
+    public static ObjectNode object() {
+        return MAPPER.createObjectNode();
+    }
+
+    /** A record or a map as a tree. */
+    public static ObjectNode object(Object value) {
+        return MAPPER.valueToTree(value);
+    }
+
+    /** Any value as a tree. A tree is not copied. */
+    public static JsonNode tree(Object value) {
+        return value instanceof JsonNode json ? json : MAPPER.valueToTree(value);
+    }
 
     public static byte[] write(Object value) {
         try {

@@ -182,8 +182,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
     }
 
     private static ObjectNode envelope(ObjectNode data, List<Row> rest, @Nullable String cursor, DetailTier tier) {
-        ObjectNode json =
-                SnakeCaseJson.MAPPER.createObjectNode().put("notice", NOTICE).set("data", data);
+        ObjectNode json = SnakeCaseJson.object().put("notice", NOTICE).set("data", data);
         for (Row row : rest) {
             ObjectNode omitted = json.withObjectProperty("omitted");
             omitted.put(row.list(), omitted.path(row.list()).asInt() + 1);
@@ -230,7 +229,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
                     .forEach(each -> array.add(cut(each, textTokensMax, membersMax, depth - 1, 0)));
             return value.size() > shown ? array.add(mark) : array;
         }
-        ObjectNode object = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode object = SnakeCaseJson.object();
         value.propertyStream()
                 .limit(shown)
                 .forEach(each -> object.set(

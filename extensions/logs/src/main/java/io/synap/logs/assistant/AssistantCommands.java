@@ -1,5 +1,6 @@
 package io.synap.logs.assistant;
 
+import static io.synap.extension.text.SnakeCaseJson.object;
 import static io.synap.logs.descriptor.AssistantDescriptors.AI;
 import static io.synap.logs.descriptor.AssistantDescriptors.FRESH;
 import static io.synap.logs.descriptor.AssistantDescriptors.PREVIEW;
@@ -86,11 +87,10 @@ public final class AssistantCommands {
                 query, mode, new AiGateway.Options(answerTokens, request.flag(FRESH), request.caller()::isGone));
         if (request.flag(PREVIEW)) {
             Prepared prepared = prepare(parsedRequest);
-            return ExtensionReply.of(prepared.sources()
-                    .deepCopy()
-                    .<ObjectNode>set("prompt", SnakeCaseJson.MAPPER.valueToTree(prepared.prompt())));
+            return ExtensionReply.of(
+                    prepared.sources().deepCopy().<ObjectNode>set("prompt", SnakeCaseJson.tree(prepared.prompt())));
         }
-        if (!request.isRouted() || !(request.has(STREAM) ? request.flag(STREAM) : streamsByDefault)) {
+        if (!request.isRouted() || !(request.flag(STREAM, streamsByDefault))) {
             return ExtensionReply.of(answer(parsedRequest, null));
         }
         return new ExtensionReply.Stream(
@@ -142,7 +142,7 @@ public final class AssistantCommands {
             return object().put("answer", InvisibleCharacterFilter.of(answer.text()))
                     .put("answered_by", "model")
                     .<ObjectNode>setAll(prepared.sources())
-                    .setAll(SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(answer).<ObjectNode>without("text"));
+                    .setAll(SnakeCaseJson.object(answer).<ObjectNode>without("text"));
         } catch (SynapException failed) {
             if (parsedRequest.mode().equals("required") || !AiGateway.FAILURES.contains(failed.code())) {
                 throw failed;
@@ -197,9 +197,5 @@ public final class AssistantCommands {
             prompts = new PromptCache(store);
         }
         return prompts;
-    }
-
-    private static ObjectNode object() {
-        return SnakeCaseJson.MAPPER.createObjectNode();
     }
 }

@@ -56,8 +56,7 @@ record AssistantEvidence(
 
     /** What an answer rests on, as its fields. */
     ObjectNode sources() {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("analysis", context.analysis().map(CompletedAnalysis::id).orElse(null));
         ArrayNode patterns = json.putArray("pattern_ids");
         focus.stream()

@@ -1,5 +1,7 @@
 package io.synap.logs.assistant;
 
+import static io.synap.extension.text.SnakeCaseJson.object;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -97,9 +99,7 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
                 "knowledge",
                 evidence.knowledge(),
                 1,
-                each -> SnakeCaseJson.MAPPER
-                        .<ObjectNode>valueToTree(each)
-                        .retain("title", "cause", "solution", "links"));
+                each -> SnakeCaseJson.object(each).retain("title", "cause", "solution", "links"));
         if (query.isNarrow()) {
             data.add("anomalies", evidence.anomalies(), 1, each -> object().put("explanation", each.explanation()));
             data.add(
@@ -120,8 +120,7 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
 
     /** The count of a pattern that can still grow is rounded, so that a further record does not miss the cache. */
     private static ObjectNode focus(TopPattern pattern, boolean isLive) {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .<ObjectNode>valueToTree(pattern)
+        ObjectNode json = SnakeCaseJson.object(pattern)
                 .retain("pattern_id", "template", "level", "example", "category", "severity");
         if (pattern.patternId().isEmpty()) {
             return json.without(List.of("pattern_id", "template"));
@@ -134,10 +133,6 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
 
     private static String harmless(String text) {
         return CONTROL.matcher(text).replaceAll("($1$2)");
-    }
-
-    private static ObjectNode object() {
-        return SnakeCaseJson.MAPPER.createObjectNode();
     }
 
     /** The block while it is filled. Confined to one thread. */

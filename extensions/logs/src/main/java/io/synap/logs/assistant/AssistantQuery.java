@@ -38,7 +38,7 @@ record AssistantQuery(
     }
 
     static AssistantQuery toChat(ExtensionRequest request) {
-        JsonNode given = request.arguments().path(MESSAGES.name());
+        JsonNode given = request.json(MESSAGES);
         List<AiGateway.Message> messages = new ArrayList<>();
         if (request.has(MESSAGES) && (!given.isArray() || given.size() > MESSAGES_MAX)) {
             throw ExtensionRequest.invalid(

@@ -292,10 +292,7 @@ final class EvidenceCollector {
     private TopPattern pasted() {
         String text = InvisibleCharacterFilter.of(query.text()).strip();
         ParsedLogEntry entry = new LogStreamParser("")
-                .parse(
-                        text.lines().map(RawLogLine::of).toList(),
-                        ZoneOffset.UTC,
-                        store.clock().millis())
+                .parse(text.lines().map(RawLogLine::of).toList(), ZoneOffset.UTC, store.nowMillis())
                 .getFirst();
         // The message is a part of the text, and can lack the name that marks a secret; so only the text is shown.
         String message = entry.message().lines().findFirst().orElse("");

@@ -96,10 +96,7 @@ public final class ReportExporter {
 
     private static Stream<JsonNode> counts(String field, Map<String, Long> counts) {
         return counts.entrySet().stream()
-                .map(each -> SnakeCaseJson.MAPPER
-                        .createObjectNode()
-                        .put(field, each.getKey())
-                        .put("count", each.getValue()));
+                .map(each -> SnakeCaseJson.object().put(field, each.getKey()).put("count", each.getValue()));
     }
 
     /** All that the analysis has kept; only those of its result have all fields. */
@@ -109,8 +106,7 @@ public final class ReportExporter {
                 .patterns()
                 .forEach(each -> all.put(
                         each.id(),
-                        SnakeCaseJson.MAPPER
-                                .createObjectNode()
+                        SnakeCaseJson.object()
                                 .put("pattern_id", each.id())
                                 .put("template", each.template())
                                 .put("count", each.count())
@@ -126,8 +122,7 @@ public final class ReportExporter {
     private ObjectNode document(CompletedAnalysis analysis, boolean isShared) {
         SourceNameLookup names = new SourceNameLookup(store.catalogue(), analysis.project());
         LogProjectDefinition project = project(analysis);
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("id", analysis.id())
                 .put("project", project.id())
                 .put("project_name", project.name())
@@ -143,7 +138,7 @@ public final class ReportExporter {
                                 : null)
                 .put("created_ms", analysis.createdMs())
                 .put("ended_ms", analysis.endedMs())
-                .put("exported_ms", store.clock().millis())
+                .put("exported_ms", store.nowMillis())
                 .putNull("records_missing");
         json.set("filters", analysis.filters());
         json.set("result", result(analysis, names));
@@ -173,7 +168,7 @@ public final class ReportExporter {
                             analysis.project(), pattern.patternId(), pattern.example(), SUGGESTIONS_MAX)
                     : knowledge.suggest(analysis.project(), pattern.patternId(), pattern.example(), SUGGESTIONS_MAX);
             for (KnowledgeSuggester.Suggestion each : found) {
-                ObjectNode entry = SnakeCaseJson.MAPPER.valueToTree(each);
+                ObjectNode entry = SnakeCaseJson.object(each);
                 all.add(entry.retain("title", "cause", "solution", "links", "score")
                         .put("pattern_id", pattern.patternId())
                         .put("template", pattern.template()));

@@ -2,13 +2,17 @@ package io.synap.logs.store;
 
 import io.synap.client.SynapClient;
 import io.synap.client.room.RoomSettings;
+import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.storage.StorageBudget;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -33,10 +37,8 @@ public record LogProjectStore(
      */
     public static String checkId(String what, String id) {
         if (!isId(id)) {
-            throw new SynapException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "the id of a " + what
-                            + " has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
+            throw ExtensionRequest.invalid("the id of a " + what
+                    + " has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
         }
         return id;
     }
@@ -48,6 +50,25 @@ public record LogProjectStore(
      */
     public ProjectRooms rooms(String project) {
         return new ProjectRooms(client, catalogue.project(project).id());
+    }
+
+    /** @throws SynapException PROJECT_NOT_FOUND, also if the request's project is deleted */
+    public String projectId(ExtensionRequest request) {
+        return catalogue.project(request.project()).id();
+    }
+
+    /** The project of a request, or else all that its caller may read. */
+    public List<String> readableProjects(ExtensionRequest request) {
+        return request.has(ExtensionFields.PROJECT)
+                ? List.of(projectId(request))
+                : catalogue
+                        .presentProjects()
+                        .filter(id -> request.caller().may(Permission.READ, id))
+                        .toList();
+    }
+
+    public long nowMillis() {
+        return clock.millis();
     }
 
     /** A project with the default settings, which is not stored yet. */

@@ -109,6 +109,16 @@ public final class MetadataStore {
     }
 
     /**
+     * An item of a project that is not deleted.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, or the given error
+     */
+    public <T> T get(Kind<T> kind, String project, String id, ErrorCode missing) {
+        return find(kind, project(project).id(), id)
+                .orElseThrow(() -> new SynapException(missing, "the project has no " + kind.name() + " '" + id + "'"));
+    }
+
+    /**
      * A project that is not deleted.
      *
      * @throws SynapException PROJECT_NOT_FOUND

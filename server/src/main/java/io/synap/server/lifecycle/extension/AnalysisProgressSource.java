@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle.extension;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
@@ -13,14 +12,13 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
-import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.util.List;
 
 /** Opens subscriptions to the progress of analyses. Confined to one event loop. */
-public final class AnalysisProgressSource implements SubscriptionSource {
+public final class AnalysisProgressSource implements ExtensionSubscriptionSource {
     private static final CommandSpec COMMAND = AnalysisDescriptors.SUBSCRIBE_ANALYSES;
     private static final FieldSchema ARGUMENTS = AnalysisDescriptors.PROGRESS_QUERY;
 
@@ -42,15 +40,9 @@ public final class AnalysisProgressSource implements SubscriptionSource {
     }
 
     @Override
-    public long shards(RequestParameters arguments) {
-        return 1L << ExtensionHost.SHARD;
-    }
-
-    @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         service.ensureEnabled();
-        ObjectNode given = JsonNodeFactory.instance.objectNode();
-        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, given);
+        ObjectNode given = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
         RequestParameters arguments = JsonObjectReader.of(given);
         String project = arguments.textOrNull("project");
         String text = arguments.textOrNull("analysis_id");

@@ -78,8 +78,7 @@ public final class ExtensionDispatcher {
     }
 
     private void byName(CommandSpec command, CommandCall call) {
-        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-        copy(call.payload(), command.takes(), arguments);
+        ObjectNode arguments = copy(call.payload(), command.takes());
         if (call.out().isBinary()) {
             Function<ExtensionReply, Object> plain =
                     reply -> SnakeCaseJson.MAPPER.convertValue(json(reply), Object.class);
@@ -102,13 +101,15 @@ public final class ExtensionDispatcher {
     }
 
     /** Copies the fields that a command takes. */
-    public static void copy(JsonObjectReader given, FieldSchema takes, ObjectNode arguments) {
+    static ObjectNode copy(JsonObjectReader given, FieldSchema takes) {
+        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         for (String name : given.names()) {
             if (takes.knows(name)) {
                 JsonNode value = given.any(name);
                 arguments.set(name, value.isBinary() ? arguments.textNode(given.text(name)) : value);
             }
         }
+        return arguments;
     }
 
     private static JsonNode json(ExtensionReply reply) {

@@ -74,7 +74,8 @@ public final class ExtensionRoutes {
         exchange.query().forEach(arguments::put);
         arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
         if (exchange.route().body() == Route.Body.JSON) {
-            ExtensionDispatcher.copy(exchange.fields(), exchange.route().request(), arguments);
+            arguments.setAll(
+                    ExtensionDispatcher.copy(exchange.fields(), exchange.route().request()));
         }
         for (int i = 0; i < variables.size(); i++) {
             exchange.path(i, part);

@@ -23,13 +23,11 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
-import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -37,7 +35,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Opens live tails of projects. The start is fixed here, so a tail misses nothing after its answer. Confined to one event loop. */
-public final class LogTailSource implements SubscriptionSource {
+public final class LogTailSource implements ExtensionSubscriptionSource {
 
     private static final CommandSpec COMMAND = LogSearchDescriptors.SUBSCRIBE;
     private static final FieldSchema ARGUMENTS = LogSearchDescriptors.TAIL_QUERY;
@@ -77,18 +75,12 @@ public final class LogTailSource implements SubscriptionSource {
     }
 
     @Override
-    public long shards(RequestParameters arguments) {
-        return 1L << ExtensionHost.SHARD;
-    }
-
-    @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         service.ensureEnabled();
         call.name(0, name, "project");
         String project = new String(name.toArray(), StandardCharsets.UTF_8);
         ExtensionCaller.require(call.identity(), Permission.READ, project);
-        ObjectNode filters = JsonNodeFactory.instance.objectNode();
-        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
+        ObjectNode filters = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
         return open(project, filters, true, sink);
     }
 
@@ -118,11 +110,7 @@ public final class LogTailSource implements SubscriptionSource {
     }
 
     /** The tail of all projects, or of the one in the query. */
-    private final class ForAll implements SubscriptionSource {
-        @Override
-        public long shards(RequestParameters arguments) {
-            return LogTailSource.this.shards(arguments);
-        }
+    private final class ForAll implements ExtensionSubscriptionSource {
 
         @Override
         public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
@@ -130,8 +118,7 @@ public final class LogTailSource implements SubscriptionSource {
                 return LogTailSource.this.open(call, sink);
             }
             service.ensureEnabled();
-            ObjectNode filters = JsonNodeFactory.instance.objectNode();
-            ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
+            ObjectNode filters = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
             if (filters.has("cursor")) {
                 throw JsonObjectReader.invalid("only the tail of one project has a cursor; continue with 'from'");
             }
@@ -154,7 +141,7 @@ public final class LogTailSource implements SubscriptionSource {
     }
 
     /** The tail of Loki's API. */
-    private final class ForLoki implements SubscriptionSource {
+    private final class ForLoki implements ExtensionSubscriptionSource {
         private final boolean inPath;
 
         ForLoki(boolean inPath) {
@@ -169,17 +156,11 @@ public final class LogTailSource implements SubscriptionSource {
         }
 
         @Override
-        public long shards(RequestParameters arguments) {
-            return LogTailSource.this.shards(arguments);
-        }
-
-        @Override
         public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
             service.ensureEnabled();
             String project = project(call);
             ExtensionCaller.require(call.identity(), Permission.READ, project);
-            ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-            ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
+            ObjectNode arguments = ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS);
             LokiTail request = new LokiTail(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());
             ObjectNode none = arguments.objectNode();
             StreamHandlerRegistry.Start found = start(project, none);

@@ -47,7 +47,7 @@ final class MultiProjectTail implements LiveSubscription {
 
     private static Found find(LogProjectStore store, Predicate<String> wanted) {
         return new Found(
-                store.clock().millis(),
+                store.nowMillis(),
                 RequestMetricFeed.limited(
                         store.catalogue().presentProjects().filter(wanted).toList()));
     }

@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle.extension;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.monitoring.descriptor.RequestMetricDescriptors;
@@ -17,17 +16,15 @@ import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
-import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
-import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Opens subscriptions to the windows of requests. Confined to one event loop. */
-public final class WindowSubscriptionSource implements SubscriptionSource {
+public final class WindowSubscriptionSource implements ExtensionSubscriptionSource {
     private static final CommandSpec COMMAND = RequestMetricDescriptors.SUBSCRIBE;
     private static final FieldSchema ARGUMENTS = RequestMetricDescriptors.WINDOW_QUERY;
     private static final long PAUSE_MILLIS = 500;
@@ -48,15 +45,9 @@ public final class WindowSubscriptionSource implements SubscriptionSource {
     }
 
     @Override
-    public long shards(RequestParameters arguments) {
-        return 1L << ExtensionHost.SHARD;
-    }
-
-    @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         service.ensureEnabled();
-        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, arguments);
+        ObjectNode arguments = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
         String project = JsonObjectReader.of(arguments).textOrNull("project");
         ClientIdentity identity = call.identity();
         if (project != null) {

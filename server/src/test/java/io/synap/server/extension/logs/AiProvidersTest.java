@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 class AiProvidersTest {
     private static final String TYPES = "io.synap.server.extension.logs.FakeAiProvider#TYPES";
     private static final List<AiGateway.Message> TURNS = List.of(
-            AiGateway.Message.user("Why?"), AiGateway.Message.assistant("Disk."), AiGateway.Message.user("Which?"));
+            AiGateway.Message.user("Why?"), new AiGateway.Message(false, "Disk."), AiGateway.Message.user("Which?"));
 
     private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();

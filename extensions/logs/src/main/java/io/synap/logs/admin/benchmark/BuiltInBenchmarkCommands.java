@@ -69,7 +69,7 @@ public final class BuiltInBenchmarkCommands {
         BenchmarkRun run = new BenchmarkRun(
                 UUID.randomUUID().toString().substring(24),
                 BenchmarkRun.RUNNING,
-                store.clock().millis(),
+                store.nowMillis(),
                 families(request),
                 (int) request.integer(CLIENTS, 1),
                 (int) request.integer(VALUE_BYTES, 64, 1, BenchmarkWorkload.VALUE_BYTES_MAX),
@@ -109,6 +109,6 @@ public final class BuiltInBenchmarkCommands {
     }
 
     private static ObjectNode shown(BenchmarkRun run) {
-        return SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(run).put("measures", BenchmarkRun.MEASURES);
+        return SnakeCaseJson.object(run).put("measures", BenchmarkRun.MEASURES);
     }
 }

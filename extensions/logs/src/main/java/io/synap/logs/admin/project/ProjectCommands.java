@@ -132,11 +132,7 @@ public final class ProjectCommands {
         String id = catalogue.exclusively(() -> {
             LogProjectDefinition project = hard ? alsoDeleted(named) : catalogue.project(named);
             if (project.deletedMillis() == 0) {
-                catalogue.put(
-                        MetadataStore.PROJECTS,
-                        project.id(),
-                        "",
-                        deletedAt(project, store.clock().millis()));
+                catalogue.put(MetadataStore.PROJECTS, project.id(), "", deletedAt(project, store.nowMillis()));
             }
             return project.id();
         });
@@ -151,11 +147,8 @@ public final class ProjectCommands {
                     .forEach(file -> catalogue.remove(UploadedFileMetadata.KIND, id, file.id()));
             catalogue.removeAll(id);
         }
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
-                .put("id", id)
-                .put("deleted", true)
-                .put("removed", hard));
+        return ExtensionReply.of(
+                SnakeCaseJson.object().put("id", id).put("deleted", true).put("removed", hard));
     }
 
     private synchronized ExtensionReply restore(ExtensionRequest request) {
@@ -188,13 +181,14 @@ public final class ProjectCommands {
                 project.retentionMillis(),
                 project.retentionBytes(),
                 project.createdMillis(),
-                store.clock().millis(),
+                store.nowMillis(),
                 millis);
     }
 
     /** "Café Shop (EU)" becomes {@code cafe-shop-eu}. */
     private static String idOf(String name) {
-        String id = Normalizer.normalize(limited("name", name, NAME_CHARS_MAX), Normalizer.Form.NFD)
+        String id = Normalizer.normalize(
+                        ExtensionRequest.checkLength("name", name, NAME_CHARS_MAX), Normalizer.Form.NFD)
                 .toLowerCase(Locale.ROOT)
                 .replaceAll("\\p{M}", "")
                 .replaceAll("[^a-z0-9._]+", "-")
@@ -217,27 +211,20 @@ public final class ProjectCommands {
 
     /** With the settings that the request has. */
     private LogProjectDefinition changed(LogProjectDefinition project, ExtensionRequest request) {
-        String name = limited("name", request.text(NAME, project.name()), NAME_CHARS_MAX);
+        String name = request.text(NAME, project.name(), NAME_CHARS_MAX);
         if (name.isBlank()) {
             throw ExtensionRequest.invalid("name must not be empty");
         }
         return new LogProjectDefinition(
                 project.id(),
                 name,
-                limited("description", request.text(DESCRIPTION, project.description()), DESCRIPTION_CHARS_MAX),
+                request.text(DESCRIPTION, project.description(), DESCRIPTION_CHARS_MAX),
                 zone(request.text(TIME_ZONE, project.timeZone())),
                 request.integer(RETENTION_MS, project.retentionMillis(), 0, RETENTION_MILLIS_MAX),
                 request.integer(RETENTION_BYTES, project.retentionBytes(), 0, RETENTION_BYTES_MAX),
                 project.createdMillis(),
-                store.clock().millis(),
+                store.nowMillis(),
                 project.deletedMillis());
-    }
-
-    private static String limited(String name, String text, int charsMax) {
-        if (text.length() > charsMax) {
-            throw ExtensionRequest.invalid(name + " has at most " + charsMax + " characters");
-        }
-        return text;
     }
 
     private static String zone(String name) {
@@ -249,8 +236,7 @@ public final class ProjectCommands {
     }
 
     private static ObjectNode json(LogProjectDefinition project) {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("id", project.id())
                 .put("name", project.name())
                 .put("description", project.description())

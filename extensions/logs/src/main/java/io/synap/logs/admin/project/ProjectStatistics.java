@@ -28,8 +28,7 @@ final class ProjectStatistics {
         RoomInfo input = rooms.backlog();
         ProjectCheckpoint checkpoint = rooms.checkpoint();
         RoomInfo records = rooms.records().info();
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("project", project)
                 .put("lines", checkpoint.lines())
                 .put("entries", checkpoint.entries())
@@ -41,7 +40,7 @@ final class ProjectStatistics {
         for (IngestProblem each : IngestProblem.values()) {
             problems.put(each.text(), checkpoint.problems().getOrDefault(each.text(), 0L));
         }
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         json.putObject("backlog")
                 .put("events", input.length())
                 .put("bytes", input.bytes())
@@ -76,7 +75,7 @@ final class ProjectStatistics {
                 .put("last_ms", state.lastMillis())
                 .put("position", state.position())
                 .put("ended", state.ended());
-        json.set("formats", SnakeCaseJson.MAPPER.valueToTree(state.formats()));
-        json.set("problems", SnakeCaseJson.MAPPER.valueToTree(state.problems()));
+        json.set("formats", SnakeCaseJson.tree(state.formats()));
+        json.set("problems", SnakeCaseJson.tree(state.problems()));
     }
 }

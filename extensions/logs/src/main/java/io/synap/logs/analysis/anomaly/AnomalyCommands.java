@@ -52,7 +52,7 @@ public final class AnomalyCommands {
                 ZoneId.of(store.catalogue().project(request.project()).timeZone()),
                 request.time(FINDING_FROM, Long.MIN_VALUE),
                 // Nothing is missing in the future.
-                to > store.clock().millis() ? Long.MAX_VALUE : to,
+                to > store.nowMillis() ? Long.MAX_VALUE : to,
                 FullScanRunner.limit(request));
         long history = request.integer(HISTORY_MS, HISTORY_MILLIS, 0, 366 * DetectionWindows.DAY_MILLIS);
         ObjectNode filters = request.arguments().deepCopy();
@@ -69,7 +69,7 @@ public final class AnomalyCommands {
 
     private static Set<Kind> kinds(ExtensionRequest request) {
         Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-        for (String text : FullScanRunner.texts(request, KINDS, Kind.values().length)) {
+        for (String text : request.list(KINDS, Kind.values().length)) {
             kinds.add(Stream.of(Kind.values())
                     .filter(each -> each.text().equals(text))
                     .findFirst()

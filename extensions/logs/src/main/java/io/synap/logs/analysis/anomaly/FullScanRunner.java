@@ -3,14 +3,12 @@ package io.synap.logs.analysis.anomaly;
 import static io.synap.logs.descriptor.FindingDescriptors.LIMIT;
 import static io.synap.logs.descriptor.FindingDescriptors.TIMEOUT_MS;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -107,25 +105,11 @@ public final class FullScanRunner {
             all.add("The latest lines were not processed yet.");
         }
         all.addAll(limits);
-        ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(result);
-        return json.put("partial", !all.isEmpty()).set("limits_reached", SnakeCaseJson.MAPPER.valueToTree(all));
+        ObjectNode json = SnakeCaseJson.object(result);
+        return json.put("partial", !all.isEmpty()).set("limits_reached", SnakeCaseJson.tree(all));
     }
 
     public static int limit(ExtensionRequest request) {
         return (int) request.integer(LIMIT, 100);
-    }
-
-    /** An array of texts, or one text with commas between them. Empty if the request does not have it. */
-    public static List<String> texts(ExtensionRequest request, Field field, int max) {
-        JsonNode value = request.arguments().path(field.name());
-        List<String> all = !request.has(field)
-                ? List.of()
-                : value.isArray()
-                        ? value.valueStream().map(JsonNode::asText).toList()
-                        : List.of(request.text(field).split(",", -1));
-        if (all.size() > max) {
-            throw ExtensionRequest.invalid(field + " has at most " + max + " items");
-        }
-        return all;
     }
 }

@@ -63,7 +63,7 @@ public final class RecentAnomalyDetector {
     public static List<AnomalyFinding> recent(
             LogProjectStore store, String project, Duration window, AnomalySensitivity sensitivity) {
         ProjectRooms rooms = store.rooms(project);
-        RecentAnomalyDetector recent = new RecentAnomalyDetector(store.clock().millis(), window, sensitivity);
+        RecentAnomalyDetector recent = new RecentAnomalyDetector(store.nowMillis(), window, sensitivity);
         new StoredPatternReader(rooms)
                 .activeSince(recent.nowMillis - HISTORY_MILLIS - DetectionWindows.DAY_MILLIS)
                 .forEach(recent::add);

@@ -54,12 +54,11 @@ public final class CachingPatternClassifier {
         /** The summary and the class. */
         public ObjectNode toJson(boolean withEvidence) {
             PatternClassification found = withEvidence ? whole() : brief();
-            ObjectNode json = SnakeCaseJson.MAPPER
-                    .<ObjectNode>valueToTree(summary())
+            ObjectNode json = SnakeCaseJson.object(summary())
                     .put("category", found.category().text())
                     .put("class_severity", found.severity().text())
                     .put("confidence", found.confidence());
-            return withEvidence ? json.set("evidence", SnakeCaseJson.MAPPER.valueToTree(found.evidence())) : json;
+            return withEvidence ? json.set("evidence", SnakeCaseJson.tree(found.evidence())) : json;
         }
     }
 

@@ -101,9 +101,8 @@ public final class ClassificationCommands {
     }
 
     private static ExtensionReply shown(String text) {
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
-                .<ObjectNode>set("rules", SnakeCaseJson.MAPPER.valueToTree(RuleFileParser.read(text)))
+        return ExtensionReply.of(SnakeCaseJson.object()
+                .<ObjectNode>set("rules", SnakeCaseJson.tree(RuleFileParser.read(text)))
                 .put("text", text));
     }
 
@@ -112,7 +111,7 @@ public final class ClassificationCommands {
         if (!request.has(RULES)) {
             return request.has(TEXT) ? Optional.of(request.text(TEXT)) : Optional.empty();
         }
-        JsonNode rules = request.arguments().path(RULES.name());
+        JsonNode rules = request.json(RULES);
         if (request.has(TEXT) || !rules.isArray()) {
             throw ExtensionRequest.invalid("send either rules, as an array, or text");
         }
@@ -155,20 +154,17 @@ public final class ClassificationCommands {
             throw ExtensionRequest.invalid("message must have 1 to " + MESSAGE_CHARS_MAX + " characters");
         }
         ParsedLogEntry entry = new LogStreamParser("")
-                .parse(lines, ZoneOffset.UTC, store.clock().millis()).stream()
+                .parse(lines, ZoneOffset.UTC, store.nowMillis()).stream()
                         .findFirst()
                         .orElseGet(() -> ParsedLogEntry.unparsed(message));
-        String level = request.text(LEVEL, entry.level().text());
-        if (!PatternSummary.LEVELS.contains(level)) {
-            throw ExtensionRequest.invalid("level must be one of " + String.join(", ", PatternSummary.LEVELS));
-        }
+        String level = request.choice(LEVEL, entry.level().text(), PatternSummary.LEVELS);
         ClassificationRuleStore.Content stored = room(request).read();
         PatternClassifier classifier = PatternClassifier.of(
                 new ClassificationRuleStore.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
         String template = new PatternMiner(Long.MAX_VALUE, _ -> {})
                 .add(entry.message(), 0)
                 .template();
-        ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(classifier.classify(template, level, entry.body()));
+        ObjectNode json = SnakeCaseJson.object(classifier.classify(template, level, entry.body()));
         return ExtensionReply.of(json.put("template", template).put("level", level));
     }
 
@@ -184,12 +180,8 @@ public final class ClassificationCommands {
         }
         SampledPattern pattern = pattern(request);
         String id = pattern.summary().id();
-        ClassificationCorrection correction = new ClassificationCorrection(
-                id,
-                pattern.summary().template(),
-                category,
-                severity,
-                store.clock().millis());
+        ClassificationCorrection correction =
+                new ClassificationCorrection(id, pattern.summary().template(), category, severity, store.nowMillis());
         ClassificationRuleStore.Content changed = store.catalogue().exclusively(() -> {
             ClassificationRuleStore room = room(request);
             List<ClassificationCorrection> all = room.read().corrections();

@@ -59,7 +59,7 @@ public final class CorrelationCommands {
 
     /** The project of the request and its further ones. The right is checked first, so that it hides whether one exists. */
     private List<String> projects(ExtensionRequest request) {
-        List<String> further = FullScanRunner.texts(request, PROJECTS, PROJECTS_MAX);
+        List<String> further = request.list(PROJECTS, PROJECTS_MAX);
         further.forEach(each -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", each)));
         return Stream.concat(Stream.of(request.project()), further.stream())
                 .distinct()

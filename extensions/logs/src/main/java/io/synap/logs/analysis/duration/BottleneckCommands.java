@@ -33,8 +33,6 @@ public final class BottleneckCommands {
         FilteredRecordScan selection = new FilteredRecordScan(store, request.project(), request.arguments());
         BottleneckDetector bottlenecks = new BottleneckDetector(selection.patterns());
         boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, FilteredRecordScan.Progress.within(time));
-        return SnakeCaseJson.MAPPER
-                .<ObjectNode>valueToTree(bottlenecks.result(limit))
-                .put("timed_out", !isComplete);
+        return SnakeCaseJson.object(bottlenecks.result(limit)).put("timed_out", !isComplete);
     }
 }

@@ -121,14 +121,10 @@ public final class KnowledgeCommands {
         });
     }
 
-    private String project(ExtensionRequest request) {
-        return store.catalogue().project(request.project()).id();
-    }
-
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
         Reading reading = new Reading();
-        Stream<Row> rows = knowledgeStore.of(project(request)).stream()
+        Stream<Row> rows = knowledgeStore.of(store.projectId(request)).stream()
                 .filter(entrySummary -> entrySummary.isDeleted == deleted)
                 .map(entrySummary -> new Row(reading, entrySummary, entrySummary.id));
         return answer(FIELDS, request, rows, request.project());
@@ -161,19 +157,17 @@ public final class KnowledgeCommands {
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        String project = project(request);
+        String project = store.projectId(request);
         KnowledgeEntry entry = request.has(VERSION) ? editor.version(request) : editor.visible(request);
         return ExtensionReply.of(entry.shownTo(project, request.caller().user()));
     }
 
     private ExtensionReply versions(ExtensionRequest request) {
-        String project = project(request);
+        String project = store.projectId(request);
         // The id of the path is no filter.
         ObjectNode filters = request.arguments().deepCopy().without("id");
         return VERSION_FIELDS.answer(
-                new ExtensionRequest(filters, request.headers(), request.body(), request.caller(), request.heap()),
-                knowledgeStore.versions(editor.own(request)),
-                entry -> entry.shownTo(project));
+                request.with(filters), knowledgeStore.versions(editor.own(request)), entry -> entry.shownTo(project));
     }
 
     private ExtensionReply suggest(ExtensionRequest request) {

@@ -99,9 +99,7 @@ final class KnowledgeEditor {
                             ? "a deleted entry has the id '" + id + "'; restore it, or delete it with hard=true"
                             : "an entry has the id '" + id + "' already");
         });
-        return edit(
-                request,
-                KnowledgeEntry.blank(request.project(), id, store.clock().millis()));
+        return edit(request, KnowledgeEntry.blank(request.project(), id, store.nowMillis()));
     }
 
     JsonNode update(ExtensionRequest request) {
@@ -119,8 +117,7 @@ final class KnowledgeEditor {
                     .sampled(content.patternIds().getFirst())
                     .summary()
                     .template();
-            content = content.with(SnakeCaseJson.MAPPER
-                    .createObjectNode()
+            content = content.with(SnakeCaseJson.object()
                     .put("template", TextTruncation.cut(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
         }
         return save(request, before, content);
@@ -145,8 +142,7 @@ final class KnowledgeEditor {
 
     /** @throws SynapException NO_PERMISSION, if it shows something to other projects and the caller may not administer this one */
     KnowledgeEntry changed(ExtensionRequest request, KnowledgeEntry before, KnowledgeContent content) {
-        KnowledgeEntry after =
-                before.with(content, request.caller().user(), store.clock().millis());
+        KnowledgeEntry after = before.with(content, request.caller().user(), store.nowMillis());
         if (content.published() && !after.equals(before)) {
             request.caller().require(Permission.ADMIN, before.project());
         }
@@ -166,15 +162,14 @@ final class KnowledgeEditor {
     JsonNode delete(ExtensionRequest request) {
         boolean hard = request.flag(HARD);
         KnowledgeEntry before = expected(request, hard);
-        KnowledgeEntry after = before.deletedAt(Math.max(1, store.clock().millis()));
+        KnowledgeEntry after = before.deletedAt(Math.max(1, store.nowMillis()));
         if (hard) {
             knowledgeStore.remove(own(request));
         } else {
             knowledgeStore.put(List.of(after));
         }
         audit(request, before, after);
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return SnakeCaseJson.object()
                 .put("id", before.id())
                 .put("deleted", true)
                 .put("removed", hard);

@@ -68,7 +68,7 @@ record KnowledgeEntry(
     /** As the readers of a project see it. Those of another project learn nothing of its own. */
     ObjectNode shownTo(String reader) {
         boolean isOwn = reader.equals(project);
-        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode().put("id", isOwn ? id : publicId);
+        ObjectNode json = SnakeCaseJson.object().put("id", isOwn ? id : publicId);
         json.setAll(content.json());
         json.put("helpful_votes", count(true))
                 .put("unhelpful_votes", count(false))

@@ -39,12 +39,11 @@ final class KnowledgeImportExport {
 
     ExtensionReply export(ExtensionRequest request) {
         String after = request.text(AFTER, "");
-        List<KnowledgeEntrySummary> cards =
-                knowledgeStore.of(store.catalogue().project(request.project()).id()).stream()
-                        .filter(entrySummary -> !entrySummary.isDeleted && entrySummary.id.compareTo(after) > 0)
-                        .sorted(Comparator.comparing(entrySummary -> entrySummary.id))
-                        .toList();
-        ObjectNode page = SnakeCaseJson.MAPPER.createObjectNode();
+        List<KnowledgeEntrySummary> cards = knowledgeStore.of(store.projectId(request)).stream()
+                .filter(entrySummary -> !entrySummary.isDeleted && entrySummary.id.compareTo(after) > 0)
+                .sorted(Comparator.comparing(entrySummary -> entrySummary.id))
+                .toList();
+        ObjectNode page = SnakeCaseJson.object();
         ArrayNode entries = page.putArray("entries");
         int count = 0;
         for (long bytes = 0; count < Math.min(cards.size(), ENTRIES_MAX) && bytes < PAGE_BYTES; count++) {
@@ -59,7 +58,7 @@ final class KnowledgeImportExport {
 
     /** It checks all entries before it stores any. */
     JsonNode load(ExtensionRequest request) {
-        JsonNode entries = request.arguments().path(ENTRIES.name());
+        JsonNode entries = request.json(ENTRIES);
         if (!entries.isArray() || entries.size() > ENTRIES_MAX) {
             throw ExtensionRequest.invalid("entries must be an array of at most " + ENTRIES_MAX + " objects");
         }
@@ -84,8 +83,7 @@ final class KnowledgeImportExport {
         made.forEach(change -> KnowledgeEditor.audit(request, change.before(), change.after()));
         long created =
                 made.stream().filter(change -> change.before().version() == 0).count();
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return SnakeCaseJson.object()
                 .put("created", created)
                 .put("updated", made.size() - created)
                 .put("unchanged", changes.size() - made.size());
@@ -104,8 +102,7 @@ final class KnowledgeImportExport {
         KnowledgeEntry before = knowledgeStore
                 .find(request.project(), id)
                 .flatMap(knowledgeStore::read)
-                .orElseGet(() -> KnowledgeEntry.blank(
-                        request.project(), id, store.clock().millis()));
+                .orElseGet(() -> KnowledgeEntry.blank(request.project(), id, store.nowMillis()));
         return new Change(before, editor.changed(request, before, KnowledgeContent.EMPTY.with(given)));
     }
 }

@@ -124,11 +124,9 @@ public final class PatternCommands {
                 .anyMatch(each ->
                         each.getKey().startsWith("ignored") && !each.getValue().isNull());
         Stream<Classified> rows = new StoredPatternReader(rooms).sampled().map(classes.of(rooms.project()));
-        ExtensionReply reply = FIELDS.answer(
+        ExtensionReply.Value reply = FIELDS.answer(
                 request, rows.filter(each -> asksForIgnored || !each.summary().ignored()), each -> each.toJson(false));
-        ((ExtensionReply.Value) reply)
-                .json()
-                .withObjectProperty("metadata")
+        reply.metadata()
                 .put("evicted_patterns", checkpoint.evictedPatterns())
                 .put("remined_until_ms", reminedUntil(rooms, checkpoint));
         return reply;
@@ -147,21 +145,16 @@ public final class PatternCommands {
 
     private ExtensionReply update(ExtensionRequest request) {
         // A name that is null is removed, as in a JSON merge patch.
-        String name =
-                request.arguments().has(NAME.name()) ? request.text(NAME, "").strip() : null;
+        String name = request.arguments().has(NAME.name()) ? request.name(NAME, NAME_CHARS_MAX) : null;
         if (name == null && !request.has(IGNORED)) {
             throw ExtensionRequest.invalid("name or ignored is missing");
-        }
-        if (name != null && (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl))) {
-            throw ExtensionRequest.invalid(
-                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
         return edit(
                 request, PatternEdit.update(id(request), name, request.has(IGNORED) ? request.flag(IGNORED) : null));
     }
 
     private ExtensionReply merge(ExtensionRequest request) {
-        JsonNode ids = request.arguments().path(IDS.name());
+        JsonNode ids = request.json(IDS);
         if (!ids.isArray()
                 || ids.size() < 2
                 || ids.size() > PatternEdit.PARTS_MAX

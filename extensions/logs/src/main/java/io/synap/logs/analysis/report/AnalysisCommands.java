@@ -124,11 +124,7 @@ public final class AnalysisCommands {
         // The answer can be a result.
         request.caller().require(Permission.READ, request.project());
         ProjectRooms rooms = store.rooms(request.project());
-        String name = request.text(NAME, "").strip();
-        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(
-                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
-        }
+        String name = request.name(NAME, NAME_CHARS_MAX);
         boolean waits = request.flag(AnalysisDescriptors.WAIT);
         AnalysisScope scope = AnalysisScope.of(request, store);
         RoomInfo backlog = rooms.backlog();
@@ -145,13 +141,7 @@ public final class AnalysisCommands {
             return ExtensionReply.of(200, shown(same.get()).put("cached", true));
         }
         AnalysisMetadata analysis = new AnalysisMetadata(
-                analysisStore.newId().text(),
-                name,
-                scope,
-                inputEnd,
-                store.clock().millis(),
-                AnalysisMetadata.State.NEW,
-                0);
+                analysisStore.newId().text(), name, scope, inputEnd, store.nowMillis(), AnalysisMetadata.State.NEW, 0);
         ActiveAnalysis job = runner().accept(analysis, request.caller().recipient());
         if (waits && waiting.tryAcquire()) {
             try {
@@ -201,7 +191,7 @@ public final class AnalysisCommands {
     private JsonNode page(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
         boolean deleted = request.flag(DELETED);
         Stream<AnalysisMetadata> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
-        return ((ExtensionReply.Value) AnalysisMetadata.FIELDS.answer(request, rows, this::row)).json();
+        return AnalysisMetadata.FIELDS.answer(request, rows, this::row).json();
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
@@ -213,7 +203,7 @@ public final class AnalysisCommands {
         AnalysisId id = id(request);
         AnalysisStore analysisStore = AnalysisStore.of(store, id.project());
         AnalysisRunner present = runner();
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         AnalysisMetadata after = analysisStore
                 .change(id, before -> {
                     if (before.deletedMs() != 0 && !hard) {
@@ -228,8 +218,7 @@ public final class AnalysisCommands {
         if (hard) {
             analysisStore.remove(id);
         }
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return ExtensionReply.of(SnakeCaseJson.object()
                 .put("id", id.text())
                 .put("status", after.status())
                 .put("deleted", hard || after.deletedMs() != 0)
@@ -261,7 +250,7 @@ public final class AnalysisCommands {
         json.set("summary", report.get("summary"));
         json.set("quality", report.get("quality"));
         AnalysisMetadata.State state = analysis.state();
-        long end = analysis.hasEnded() ? state.endedMs() : store.clock().millis();
+        long end = analysis.hasEnded() ? state.endedMs() : store.nowMillis();
         long start = state.startedMs() == 0 ? end : state.startedMs();
         AnalysisMetadata.Outcome outcome = state.outcome();
         json.putObject("performance")

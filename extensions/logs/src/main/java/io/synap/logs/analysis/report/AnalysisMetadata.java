@@ -103,8 +103,7 @@ record AnalysisMetadata(
 
     /** What is not known is null. */
     ObjectNode json(int progress) {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("id", id)
                 .put("project", project())
                 .put("name", name)

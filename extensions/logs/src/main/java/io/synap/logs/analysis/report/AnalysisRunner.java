@@ -274,7 +274,7 @@ final class AnalysisRunner implements AutoCloseable {
     }
 
     private long now() {
-        return store.clock().millis();
+        return store.nowMillis();
     }
 
     /** The analyses stay as they are stored, for the next leader. */

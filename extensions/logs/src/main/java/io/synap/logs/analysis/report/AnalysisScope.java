@@ -33,7 +33,7 @@ record AnalysisScope(String file, String room, ObjectNode filters) {
 
     /** Checks that it exists, and that the caller may read it. */
     static AnalysisScope of(ExtensionRequest request, LogProjectStore store) {
-        ObjectNode filters = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode filters = SnakeCaseJson.object();
         request.arguments()
                 .propertyStream()
                 .filter(each ->

@@ -36,7 +36,7 @@ record AiCommands(AiGateway ai, AiProviderRegistry choices) {
     }
 
     private static List<String> order(ExtensionRequest request) {
-        JsonNode given = request.arguments().path(PROVIDERS.name());
+        JsonNode given = request.json(PROVIDERS);
         if ((request.has(PROVIDERS) && !given.isArray()) || !given.valueStream().allMatch(JsonNode::isTextual)) {
             throw ExtensionRequest.invalid("providers must be a list of names, each with an optional :MODEL");
         }

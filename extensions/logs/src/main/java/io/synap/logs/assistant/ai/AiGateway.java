@@ -29,10 +29,6 @@ public final class AiGateway {
         public static Message user(String text) {
             return new Message(true, text);
         }
-
-        public static Message assistant(String text) {
-            return new Message(false, text);
-        }
     }
 
     /**

@@ -189,8 +189,7 @@ public final class AnalysisPromptContext {
     private ObjectNode present(DetailTier tier, TextRedactor redaction) {
         List<AnalysisReport.TopPattern> patterns = presentPatterns();
         ProjectCheckpoint last = rooms.checkpoint();
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("project", rooms.project())
                 .put("records", last.entries())
                 .put("pattern_count", last.patterns());

@@ -37,7 +37,7 @@ public record TieredProjection(String minimal, String standard, String full) {
         redaction.learn(row.path("example").asText());
         redaction.learn(row.path("body").asText());
         redaction.learn(row.path("attributes").toString());
-        ObjectNode shown = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode shown = SnakeCaseJson.object();
         String fields = minimal + " " + (tier == DetailTier.MINIMAL ? "" : standard) + " "
                 + (tier == DetailTier.FULL ? full : "");
         for (String field : fields.strip().split(" +", -1)) {
@@ -67,8 +67,7 @@ public record TieredProjection(String minimal, String standard, String full) {
     /** @param rows records or JSON objects */
     public ArrayNode ofAll(Iterable<?> rows, DetailTier tier, TextRedactor redaction) {
         ArrayNode shown = SnakeCaseJson.MAPPER.createArrayNode();
-        rows.forEach(row -> shown.add(
-                of(row instanceof JsonNode json ? json : SnakeCaseJson.MAPPER.valueToTree(row), tier, redaction)));
+        rows.forEach(row -> shown.add(of(SnakeCaseJson.tree(row), tier, redaction)));
         return shown;
     }
 }

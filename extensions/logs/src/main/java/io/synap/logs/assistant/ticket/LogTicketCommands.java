@@ -19,7 +19,6 @@ import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.extension.tokenbudget.TokenBudget;
-import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.assistant.context.AnalysisPromptContext;
 import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.store.LogProjectStore;
@@ -61,8 +60,7 @@ public final class LogTicketCommands {
         // Before the evidence is read, so that a repetition also succeeds if the analysis has been deleted.
         Optional<ObjectNode> earlier = earlier(request, ticket);
         if (earlier.isEmpty()) {
-            ObjectNode json =
-                    SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(ticket).set("evidence", evidence(request, ticket));
+            ObjectNode json = SnakeCaseJson.object(ticket).set("evidence", evidence(request, ticket));
             synchronized (this) {
                 earlier = earlier(request, ticket);
                 if (earlier.isEmpty()) {
@@ -81,12 +79,9 @@ public final class LogTicketCommands {
             throw ExtensionRequest.invalid(
                     "title has 1 to " + TITLE_CHARS_MAX + " characters, and no control characters");
         }
-        String description = request.text(DESCRIPTION, "");
-        if (description.length() > DESCRIPTION_CHARS_MAX) {
-            throw ExtensionRequest.invalid("description has at most " + DESCRIPTION_CHARS_MAX + " characters");
-        }
+        String description = request.text(DESCRIPTION, "", DESCRIPTION_CHARS_MAX);
         String random = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 12);
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         return new Ticket(
                 LogProjectStore.checkId("ticket", request.text(ID, random)),
                 title,
@@ -94,9 +89,7 @@ public final class LogTicketCommands {
                 request.choice(SEVERITY, "medium", Ticket.SEVERITIES),
                 Ticket.STATUSES.getFirst(),
                 request.text(ANALYSIS, ""),
-                FullScanRunner.texts(request, PATTERNS, PATTERNS_MAX).stream()
-                        .distinct()
-                        .toList(),
+                request.list(PATTERNS, PATTERNS_MAX).stream().distinct().toList(),
                 request.caller().user(),
                 now,
                 now);
@@ -126,9 +119,8 @@ public final class LogTicketCommands {
                 ? AnalysisPromptContext.ofPresent(store, request.project())
                 : AnalysisPromptContext.of(store, request.project(), ticket.analysis());
         TextRedactor redaction = store.newRedactor();
-        ObjectNode linked = SnakeCaseJson.MAPPER
-                .createObjectNode()
-                .set("linked_patterns", context.patterns(ticket.patterns(), redaction));
+        ObjectNode linked =
+                SnakeCaseJson.object().set("linked_patterns", context.patterns(ticket.patterns(), redaction));
         // The budget has capacity for all patterns; the tier cuts their texts.
         ObjectNode evidence = TokenBudget.of(linked, DetailTier.STANDARD, DetailTier.FULL.tokensMax(), "", null)
                 .json()
@@ -162,17 +154,14 @@ public final class LogTicketCommands {
         ObjectNode json = json(get(request));
         json.put("status", request.choice(STATUS, json.path("status").asText(), Ticket.STATUSES))
                 .put("severity", request.choice(SEVERITY, json.path("severity").asText(), Ticket.SEVERITIES))
-                .put("updated_ms", store.clock().millis());
+                .put("updated_ms", store.nowMillis());
         table(request).durable().put(request.text(ID), json);
         return ExtensionReply.of(linked(request, json));
     }
 
     private synchronized ExtensionReply delete(ExtensionRequest request) {
         table(request).durable().remove(get(request).offset());
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
-                .put("id", request.text(ID))
-                .put("deleted", true));
+        return ExtensionReply.deleted(request.text(ID));
     }
 
     private CompactedTable table(ExtensionRequest request) {

@@ -89,8 +89,7 @@ record ShareLink(
 
     /** For the users of its project. It has no hashes. */
     ObjectNode json(long now) {
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return SnakeCaseJson.object()
                 .put("id", id)
                 .put("project", project)
                 .put("analysis_id", analysisId)

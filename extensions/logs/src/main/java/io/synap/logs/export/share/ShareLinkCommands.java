@@ -89,18 +89,14 @@ public final class ShareLinkCommands {
         // The link would show what its creator may not see.
         request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
-        String name = request.text(NAME, "").strip();
-        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(
-                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
-        }
+        String name = request.name(NAME, NAME_CHARS_MAX);
         long life = life(request);
         long maxViews = request.integer(MAX_VIEWS, 0);
         boolean redacted = !request.has(REDACT) || request.flag(REDACT);
         CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(ANALYSIS_ID));
         String passwordHash = request.has(PASSWORD) ? hash(request.text(PASSWORD)) : "";
         ShareLinkToken token = ShareLinkToken.random();
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         ShareLink link = new ShareLink(
                 token.id(),
                 analysis.project(),
@@ -161,14 +157,14 @@ public final class ShareLinkCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        long now = store.clock().millis();
-        String project = store.catalogue().project(request.project()).id();
+        long now = store.nowMillis();
+        String project = store.projectId(request);
         return fields(() -> now).answer(request, links.of(project), link -> link.json(now));
     }
 
     /** Also in a project that is deleted, whose links would work again when it is restored. */
     private ExtensionReply revoke(ExtensionRequest request) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         ShareLink link = links.find(request.text(ID))
                 .filter(found -> found.project().equals(request.project()))
                 .flatMap(found -> links.change(found.id(), present -> present.revoked(now)))

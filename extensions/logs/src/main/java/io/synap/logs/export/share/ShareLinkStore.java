@@ -52,7 +52,7 @@ final class ShareLinkStore {
     }
 
     private boolean isKept(ShareLink link) {
-        return store.clock().millis() - link.endMs() < KEPT_MILLIS;
+        return store.nowMillis() - link.endMs() < KEPT_MILLIS;
     }
 
     /**
@@ -74,7 +74,7 @@ final class ShareLinkStore {
 
     private void freeSlot(List<ShareLink> present, int max, String owner) {
         if (present.size() >= max) {
-            long now = store.clock().millis();
+            long now = store.nowMillis();
             remove(present.stream()
                     .filter(link -> link.status(now) != ShareLink.Status.ACTIVE)
                     .min(Comparator.comparingLong(ShareLink::endMs))

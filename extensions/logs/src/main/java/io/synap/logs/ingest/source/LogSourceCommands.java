@@ -65,8 +65,7 @@ public final class LogSourceCommands {
         var _ = store.catalogue().project(request.project());
         String name = request.text(NAME, "");
         String id = LogProjectStore.isId(name) ? name : UUID.randomUUID().toString();
-        LogSourceDefinition source =
-                SourceDefinitionParser.of(request, id, store.clock().millis());
+        LogSourceDefinition source = SourceDefinitionParser.of(request, id, store.nowMillis());
         sources.create(source);
         return show(source);
     }
@@ -102,8 +101,7 @@ public final class LogSourceCommands {
     private static ObjectNode json(Row row) {
         LogSourceDefinition source = row.source();
         LogSourceProgress counts = row.counts();
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("project", source.project())
                 .put("id", source.id())
                 .put("name", source.name())
@@ -132,8 +130,8 @@ public final class LogSourceCommands {
                 .keySet()
                 .forEach(name -> json.withObjectProperty("headers").put(name, HIDDEN));
         json.put("lines", counts.lines()).put("entries", counts.entries()).put("bytes", counts.bytes());
-        json.set("problems", SnakeCaseJson.MAPPER.valueToTree(counts.problems()));
-        json.set("formats", SnakeCaseJson.MAPPER.valueToTree(counts.formats()));
+        json.set("problems", SnakeCaseJson.tree(counts.problems()));
+        json.set("formats", SnakeCaseJson.tree(counts.formats()));
         return json;
     }
 }

@@ -113,7 +113,7 @@ final class LogSourceRunner {
             LOG.warn("the source {} fails and will retry: {}", source, reason);
         }
         retryNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
-        show(LogSourceStatus.failing(reason, retries, store.clock().millis() + pauseMillis));
+        show(LogSourceStatus.failing(reason, retries, store.nowMillis() + pauseMillis));
         return pauseMillis;
     }
 

@@ -104,8 +104,8 @@ public final class LogSourceSupervisor {
 
     synchronized LogSourceDefinition delete(String project, String id, boolean hard) {
         LogSourceDefinition source = find(project, id);
-        LogSourceDefinition deleted = disable(
-                source.with(true, source.deletedMillis() == 0 ? store.clock().millis() : source.deletedMillis()));
+        LogSourceDefinition deleted =
+                disable(source.with(true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
         if (hard) {
             var _ = store.rooms(project).control(WorkerControlEvent.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
             catalogue.remove(LogSourceDefinition.KIND, project, id);
@@ -119,9 +119,7 @@ public final class LogSourceSupervisor {
      * @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND
      */
     LogSourceDefinition find(String project, String id) {
-        return catalogue
-                .find(LogSourceDefinition.KIND, catalogue.project(project).id(), id)
-                .orElseThrow(() -> notFound(id));
+        return catalogue.get(LogSourceDefinition.KIND, project, id, ErrorCode.SOURCE_NOT_FOUND);
     }
 
     static SynapException notFound(String id) {

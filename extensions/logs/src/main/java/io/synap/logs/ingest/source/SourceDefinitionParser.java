@@ -127,7 +127,7 @@ final class SourceDefinitionParser {
     }
 
     private static Map<String, String> headers(ExtensionRequest request) {
-        JsonNode given = request.arguments().path(HEADERS.name());
+        JsonNode given = request.json(HEADERS);
         if (request.has(HEADERS)
                 && (!given.isObject()
                         || given.size() > HEADERS_MAX

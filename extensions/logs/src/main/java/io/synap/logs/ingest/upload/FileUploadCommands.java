@@ -200,8 +200,7 @@ public final class FileUploadCommands {
 
     private LogFileUpload begin(String project, String name, InputStream content) {
         String id = "file-" + HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits());
-        UploadedFileMetadata file = new UploadedFileMetadata(
-                project, id, name, 0, 0, -1, "", store.clock().millis(), 0, 0);
+        UploadedFileMetadata file = new UploadedFileMetadata(project, id, name, 0, 0, -1, "", store.nowMillis(), 0, 0);
         return catalogue.exclusively(() -> {
             LogFileUpload upload = new LogFileUpload(store, file, content);
             if (catalogue.list(UploadedFileMetadata.KIND, project).size() >= FILES_MAX) {
@@ -242,12 +241,7 @@ public final class FileUploadCommands {
             Optional<UploadedFileMetadata> stored =
                     catalogue.find(UploadedFileMetadata.KIND, started.project(), started.id());
             UploadedFileMetadata ended = stored.orElse(started)
-                    .ended(
-                            upload.bytes(),
-                            upload.lines(),
-                            upload.lastOffset(),
-                            error,
-                            store.clock().millis());
+                    .ended(upload.bytes(), upload.lines(), upload.lastOffset(), error, store.nowMillis());
             if (!keeps) {
                 catalogue.remove(UploadedFileMetadata.KIND, started.project(), started.id());
             } else if (stored.isPresent()) {
@@ -326,11 +320,7 @@ public final class FileUploadCommands {
         String id = catalogue.exclusively(() -> {
             UploadedFileMetadata file = file(request, hard);
             if (file.deletedMillis() == 0) {
-                catalogue.put(
-                        UploadedFileMetadata.KIND,
-                        file.project(),
-                        file.id(),
-                        file.deleted(store.clock().millis()));
+                catalogue.put(UploadedFileMetadata.KIND, file.project(), file.id(), file.deleted(store.nowMillis()));
             }
             return file.id();
         });
@@ -342,10 +332,6 @@ public final class FileUploadCommands {
         }
         return ExtensionReply.of(
                 hard && !removed ? ACCEPTED : 0,
-                SnakeCaseJson.MAPPER
-                        .createObjectNode()
-                        .put("id", id)
-                        .put("deleted", true)
-                        .put("removed", removed));
+                SnakeCaseJson.object().put("id", id).put("deleted", true).put("removed", removed));
     }
 }

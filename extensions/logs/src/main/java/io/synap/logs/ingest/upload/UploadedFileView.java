@@ -59,8 +59,7 @@ record UploadedFileView(UploadedFileMetadata file, String status, LogSourceProgr
     }
 
     ObjectNode json() {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("id", file.id())
                 .put("project", file.project())
                 .put("name", file.name())
@@ -70,8 +69,8 @@ record UploadedFileView(UploadedFileMetadata file, String status, LogSourceProgr
                 .put("lines_processed", state.lines())
                 .put("entries", state.entries())
                 .put("created_ms", file.createdMillis());
-        json.set("formats", SnakeCaseJson.MAPPER.valueToTree(state.formats()));
-        json.set("problems", SnakeCaseJson.MAPPER.valueToTree(state.problems()));
+        json.set("formats", SnakeCaseJson.tree(state.formats()));
+        json.set("problems", SnakeCaseJson.tree(state.problems()));
         if (!file.error().isEmpty()) {
             json.put("error", file.error());
         }

@@ -194,7 +194,7 @@ public final class StoredPatternReader {
         Set<String> formerIds = ids(parts);
         formerIds.remove(json.path("id").asText());
         boolean isMerged = parts.size() > 1;
-        return json.setAll(SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(new Details(
+        return json.setAll(SnakeCaseJson.object(new Details(
                 sum.timeline(),
                 sum.examples(),
                 isMerged ? List.of() : shown.getFirst().variables(),

@@ -12,8 +12,7 @@ import io.synap.extension.text.SnakeCaseJson;
 public record IndexLag(IndexStatus status, long batches, long millis) {
     /** As answers show it. */
     public ObjectNode json() {
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return SnakeCaseJson.object()
                 .put("state", status.state().text())
                 .put("reason", status.reason().isEmpty() ? null : status.reason())
                 .put("behind_batches", batches)

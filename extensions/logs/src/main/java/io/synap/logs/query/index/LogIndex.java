@@ -95,7 +95,7 @@ public final class LogIndex implements AutoCloseable {
                 .events()
                 .stream()
                 .mapToLong(event ->
-                        Math.max(1, store.clock().millis() - event.timestamp().toEpochMilli()))
+                        Math.max(1, store.nowMillis() - event.timestamp().toEpochMilli()))
                 .sum();
     }
 

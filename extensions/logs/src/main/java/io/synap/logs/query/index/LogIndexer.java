@@ -69,7 +69,7 @@ final class LogIndexer implements AutoCloseable {
 
     LogIndexer(LogProjectStore store) {
         this.store = store;
-        this.started = Instant.ofEpochMilli(store.clock().millis());
+        this.started = Instant.ofEpochMilli(store.nowMillis());
     }
 
     IndexRefreshCoordinator start() {
@@ -281,7 +281,7 @@ final class LogIndexer implements AutoCloseable {
         rebuilds = true;
         recovers = false;
         store.counters().indexRebuilds.increment();
-        report(new IndexStatus(State.REBUILDING, reason, store.clock().millis(), reason));
+        report(new IndexStatus(State.REBUILDING, reason, store.nowMillis(), reason));
     }
 
     /** Closes the index. The next round opens its last commit, and finds out whether that is damaged. */

@@ -122,8 +122,8 @@ public final class SearchCriteria {
             Stream.of(arguments.get("search").asText().split("\\s+"))
                     .map(PhrasePredicate::hint)
                     .forEach(all::add);
-            all.add(new SearchPredicate.Unindexed(LogRecordQuery.filter(
-                    SnakeCaseJson.MAPPER.createObjectNode().set("search", arguments.get("search")))));
+            all.add(new SearchPredicate.Unindexed(
+                    LogRecordQuery.filter(SnakeCaseJson.object().set("search", arguments.get("search")))));
         }
         return new SearchCriteria(project, from, to, new SearchPredicate.All(all));
     }

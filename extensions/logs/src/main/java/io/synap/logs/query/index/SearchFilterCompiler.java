@@ -31,7 +31,7 @@ final class SearchFilterCompiler {
 
     /** @throws SynapException INVALID_ARGUMENT */
     SearchPredicate of(String field, String operator, JsonNode argument) {
-        ObjectNode one = SnakeCaseJson.MAPPER.createObjectNode().set(field + "__" + operator, argument);
+        ObjectNode one = SnakeCaseJson.object().set(field + "__" + operator, argument);
         Predicate<Found> filter = LogRecordQuery.filter(one);
         if (!LuceneDocumentBuilder.isIndexed(field)) {
             return new SearchPredicate.Unindexed(filter);

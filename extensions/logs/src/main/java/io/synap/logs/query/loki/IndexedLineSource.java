@@ -187,8 +187,7 @@ public final class IndexedLineSource implements LogLineSource {
 
     /** The milliseconds that contain the range. */
     private static ObjectNode filters(Scan scan) {
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return SnakeCaseJson.object()
                 .put("from", Math.floorDiv(scan.fromNanos(), LokiParameters.MILLISECOND))
                 .put("to", Math.ceilDiv(scan.toNanos(), LokiParameters.MILLISECOND));
     }

@@ -98,8 +98,7 @@ final class LokiDetectedFields {
     }
 
     private static ObjectNode json(String name, Field field) {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("label", name)
                 .put("type", Type.of(field.values()).name().toLowerCase(Locale.ROOT))
                 .put("cardinality", field.values().size())

@@ -52,7 +52,7 @@ public final class FilteredRecordScan {
     /** Whether lines that arrived a while ago are no records yet. */
     public static boolean isBehind(LogProjectStore store, String project) {
         return store.rooms(project).input().first(From.first()).stream()
-                .anyMatch(oldest -> store.clock().millis() - ProjectRooms.receivedMillis(oldest) > BEHIND_MILLIS_MAX);
+                .anyMatch(oldest -> store.nowMillis() - ProjectRooms.receivedMillis(oldest) > BEHIND_MILLIS_MAX);
     }
 
     public PatternLookup patterns() {

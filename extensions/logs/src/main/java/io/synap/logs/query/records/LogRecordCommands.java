@@ -24,8 +24,7 @@ public final class LogRecordCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return scan(request)
-                .answer(List.of(store.catalogue().project(request.project()).id()));
+        return scan(request).answer(List.of(store.projectId(request)));
     }
 
     private ExtensionReply listAll(ExtensionRequest request) {

@@ -167,7 +167,7 @@ public final class LogRecordPager {
                 page,
                 isComplete && after == null ? matches : null,
                 hasMore && reached != null ? cursor(reached) : null);
-        reply.json().withObjectProperty("metadata").put("timed_out", !isComplete && !isFull());
+        reply.metadata().put("timed_out", !isComplete && !isFull());
         return reply;
     }
 

@@ -148,7 +148,7 @@ public final class LogRecordQuery {
     }
 
     private static ObjectNode only(Pattern names, ObjectNode arguments) {
-        ObjectNode some = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode some = SnakeCaseJson.object();
         arguments
                 .propertyStream()
                 .filter(each -> names.matcher(each.getKey()).matches())
@@ -179,7 +179,7 @@ public final class LogRecordQuery {
 
     /** Checks the filters without waiting. */
     public static Predicate<Found> filter(ObjectNode arguments) {
-        ObjectNode times = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode times = SnakeCaseJson.object();
         if (arguments.has("from")) {
             times.set("time_ms__gte", arguments.get("from"));
         }
@@ -263,7 +263,7 @@ public final class LogRecordQuery {
 
     /** Those of its JSON. */
     public static ObjectNode attributes(Found record) {
-        ObjectNode attributes = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode attributes = SnakeCaseJson.object();
         record.entry().fields().forEach(attributes::put);
         return attributes.put(LogRecord.TEMPLATE, record.stored().template());
     }

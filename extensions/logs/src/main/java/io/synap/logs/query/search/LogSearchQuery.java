@@ -44,7 +44,7 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             if (request.has(FROM)) {
                 throw ExtensionRequest.invalid("a search has from or last_ms, not both");
             }
-            arguments.put("from", store.clock().millis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
+            arguments.put("from", store.nowMillis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
         }
         if (mode.equals("text")) {
             return new LogSearchQuery(SearchCriteria.of(store, request.project(), arguments), null, false);

@@ -19,7 +19,6 @@ import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -78,7 +77,7 @@ public final class SavedSearches {
         String id = LogProjectStore.checkId("saved search", request.text(ID));
         ObjectNode query = checkedQuery(request);
         return catalogue.exclusively(() -> {
-            String project = catalogue.project(request.project()).id();
+            String project = store.projectId(request);
             if (catalogue.find(KIND, project, id).isPresent()) {
                 throw new SynapException(ErrorCode.SEARCH_EXISTS, "a saved search has the id '" + id + "'");
             }
@@ -86,8 +85,7 @@ public final class SavedSearches {
                 throw new SynapException(
                         ErrorCode.LIMIT_REACHED, "a project has at most " + SEARCHES_MAX + " saved searches");
             }
-            return save(
-                    request, new Saved(project, id, id, "", query, store.clock().millis(), 0), query);
+            return save(request, new Saved(project, id, id, "", query, store.nowMillis(), 0), query);
         });
     }
 
@@ -103,21 +101,13 @@ public final class SavedSearches {
         Saved saved = new Saved(
                 before.project(),
                 before.id(),
-                text(request, NAME, before.name(), NAME_CHARS_MAX),
-                text(request, DESCRIPTION, before.description(), DESCRIPTION_CHARS_MAX),
+                request.text(NAME, before.name(), NAME_CHARS_MAX),
+                request.text(DESCRIPTION, before.description(), DESCRIPTION_CHARS_MAX),
                 query,
                 before.createdMs(),
-                store.clock().millis());
+                store.nowMillis());
         catalogue.put(KIND, saved.project(), saved.id(), saved);
         return ExtensionReply.of(saved);
-    }
-
-    private static String text(ExtensionRequest request, Field field, String otherwise, int charsMax) {
-        String text = request.text(field, otherwise);
-        if (text.length() > charsMax) {
-            throw ExtensionRequest.invalid(field + " has at most " + charsMax + " characters");
-        }
-        return text;
     }
 
     /** Refuses what a search would refuse. */
@@ -133,36 +123,28 @@ public final class SavedSearches {
                 throw ExtensionRequest.invalid("a saved search cannot have the argument '" + name + "'");
             }
         });
-        ExtensionRequest search = with(request, query.deepCopy().put("project", request.project()));
+        ExtensionRequest search = request.with(query.deepCopy().put("project", request.project()));
         var _ = new SearchResultPage(search);
         var _ = LogSearchQuery.of(store, search, (_, _) -> SemanticPatternSearch.Result.NONE);
         return query.deepCopy();
     }
 
-    private static ExtensionRequest with(ExtensionRequest request, ObjectNode arguments) {
-        return new ExtensionRequest(arguments, request.headers(), request.body(), request.caller(), request.heap());
-    }
-
     private Saved find(ExtensionRequest request) {
         String id = LogProjectStore.checkId("saved search", request.text(ID));
         return catalogue
-                .find(KIND, catalogue.project(request.project()).id(), id)
+                .find(KIND, store.projectId(request), id)
                 .orElseThrow(() ->
                         new SynapException(ErrorCode.SEARCH_NOT_FOUND, "no saved search has the id '" + id + "'"));
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return FIELDS.answer(
-                request,
-                catalogue.list(KIND, catalogue.project(request.project()).id()).stream(),
-                saved -> saved);
+        return FIELDS.answer(request, catalogue.list(KIND, store.projectId(request)).stream(), saved -> saved);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
         Saved saved = find(request);
         catalogue.remove(KIND, saved.project(), saved.id());
-        return ExtensionReply.of(
-                SnakeCaseJson.MAPPER.createObjectNode().put("id", saved.id()).put("deleted", true));
+        return ExtensionReply.deleted(saved.id());
     }
 
     /** A range in the request replaces the saved one. */
@@ -172,6 +154,6 @@ public final class SavedSearches {
             arguments.remove(List.of("from", "to", "last_ms"));
         }
         arguments.setAll(request.arguments().deepCopy().<ObjectNode>without("id"));
-        return searches.search(with(request, arguments));
+        return searches.search(request.with(arguments));
     }
 }

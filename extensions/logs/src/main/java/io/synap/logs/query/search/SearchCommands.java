@@ -75,8 +75,7 @@ public final class SearchCommands {
             List<FieldValueCounts.Group> all =
                     new FieldValueCounts(by, HISTOGRAM_VALUES_MAX, steps).count(search, store.rooms(request.project()));
             List<FieldValueCounts.Group> largest = largest(all, shown);
-            ObjectNode json = SnakeCaseJson.MAPPER
-                    .createObjectNode()
+            ObjectNode json = SnakeCaseJson.object()
                     .put("by", by)
                     .put("step_ms", steps.widthMillis())
                     .put("total", total(all));
@@ -108,8 +107,7 @@ public final class SearchCommands {
             List<FieldValueCounts.Group> all = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)
                     .count(search, store.rooms(request.project()));
             List<FieldValueCounts.Group> named = largest(all, VALUES_MAX);
-            ObjectNode json = SnakeCaseJson.MAPPER
-                    .createObjectNode()
+            ObjectNode json = SnakeCaseJson.object()
                     .put("field", field)
                     .put("total", total(all))
                     .put("missing", total(all) - total(named))
@@ -134,8 +132,7 @@ public final class SearchCommands {
     }
 
     private ExtensionReply status(ExtensionRequest request) {
-        try (IndexSearch search =
-                start(SearchCriteria.of(store, request.project(), SnakeCaseJson.MAPPER.createObjectNode()))) {
+        try (IndexSearch search = start(SearchCriteria.of(store, request.project(), SnakeCaseJson.object()))) {
             long records = search.count();
             IndexStatus status = search.lag().status();
             ObjectNode json = search.lag()

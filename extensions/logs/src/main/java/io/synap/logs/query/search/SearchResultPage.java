@@ -81,7 +81,7 @@ final class SearchResultPage {
             ArrayNode cursors = reply.json().withArray("/metadata/" + ExtensionFields.ROW_CURSORS.name());
             hits.forEach(hit -> cursors.add(cursor(hit)));
         }
-        var _ = question.describe(search, reply.json().withObjectProperty("metadata"));
+        var _ = question.describe(search, reply.metadata());
         return reply;
     }
 
