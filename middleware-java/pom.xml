@@ -22,7 +22,6 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
-      <version>${version.vertx}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -54,7 +54,7 @@ final class HttpAccessRecorder {
     }
 
     void done(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
-        RouteTable.Entry entry = exchange.entry;
+        HttpRouter.Entry entry = exchange.entry;
         // The member that executes a request records it.
         boolean isOthers = exchange.connection.isForwarded() && !exchange.hasFailed();
         if (isOthers || !matches(exchange.path()) || (entry != null && isUnrecorded(entry.command()))) {
@@ -68,7 +68,7 @@ final class HttpAccessRecorder {
     }
 
     private HttpRequestRecord record(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
-        RouteTable.Entry entry = exchange.entry;
+        HttpRouter.Entry entry = exchange.entry;
         HttpServerRequest request = exchange.request();
         String endpoint =
                 entry == null ? HttpRequestRecord.UNMATCHED : entry.route().template();

@@ -45,8 +45,8 @@ final class HttpRequestDispatcher {
 
     private final Vertx vertx;
     private final CommandExecutor commands;
-    private final RouteTable routes;
-    private final RouteTable sockets;
+    private final HttpRouter routes;
+    private final HttpRouter sockets;
     private final CorsOriginGuard origins;
     private final HttpLimits limits;
     private final HttpConnectionTracker connections;
@@ -62,8 +62,8 @@ final class HttpRequestDispatcher {
             Vertx vertx,
             Context context,
             CommandExecutor commands,
-            RouteTable routes,
-            RouteTable sockets,
+            HttpRouter routes,
+            HttpRouter sockets,
             CorsOriginGuard origins,
             HttpLimits limits,
             HttpConnectionTracker connections,
@@ -211,13 +211,10 @@ final class HttpRequestDispatcher {
             closeWhenSent(exchange);
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "Transfer-Encoding may be chunked only");
         }
-        RouteTable.Entry socket =
-                isUpgrade(exchange, method) ? sockets.find(HttpMethod.GET, exchange.path(), exchange.match()) : null;
+        HttpRouter.Entry socket = isUpgrade(exchange, method) ? sockets.find(HttpMethod.GET, exchange) : null;
         boolean head = method.equals(HttpMethod.HEAD);
         boolean reading = head || method.equals(HttpMethod.GET);
-        RouteTable.Entry entry = socket != null
-                ? socket
-                : routes.find(head ? HttpMethod.GET : method, exchange.path(), exchange.match());
+        HttpRouter.Entry entry = socket != null ? socket : routes.find(head ? HttpMethod.GET : method, exchange);
         // A connection that is opened by GET and can write counts as a write, especially for pages of other origins.
         boolean changing =
                 socket != null || !reading || (entry != null && entry.route().changes());
@@ -333,7 +330,7 @@ final class HttpRequestDispatcher {
             return;
         }
         Set<String> methods = routes.methodsAt(exchange.path());
-        if (methods.isEmpty() && sockets.find(HttpMethod.GET, exchange.path(), exchange.match()) != null) {
+        if (methods.isEmpty() && sockets.find(HttpMethod.GET, exchange) != null) {
             exchange.fail(ErrorCode.UPGRADE_REQUIRED, ErrorCode.UPGRADE_REQUIRED.message());
             return;
         }

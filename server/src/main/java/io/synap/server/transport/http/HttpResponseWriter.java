@@ -330,7 +330,7 @@ final class HttpResponseWriter {
      * Logs a request. Of the path only the template, because the variable parts are names that clients have chosen.
      */
     private static void log(HttpServerExchange exchange, long nanos) {
-        RouteTable.Entry entry = exchange.entry;
+        HttpRouter.Entry entry = exchange.entry;
         try (var _ = LogContext.of(exchange)) {
             LOG.atDebug()
                     .addKeyValue(
@@ -351,7 +351,7 @@ final class HttpResponseWriter {
     static void endSpan(HttpServerExchange exchange) {
         RequestSpan span = exchange.span();
         if (span != null) {
-            RouteTable.Entry entry = exchange.entry;
+            HttpRouter.Entry entry = exchange.entry;
             HttpMethod method = exchange.request().method();
             int status = exchange.status();
             boolean replied = exchange.request().response().headWritten() || status == 101;
@@ -373,7 +373,7 @@ final class HttpResponseWriter {
         }
         exchange.body.release();
         exchange.connection.answered(exchange.number, now);
-        RouteTable.Entry entry = exchange.entry;
+        HttpRouter.Entry entry = exchange.entry;
         endSpan(exchange);
         int requestBytes = exchange.body.size();
         if (LOG.isDebugEnabled()) {

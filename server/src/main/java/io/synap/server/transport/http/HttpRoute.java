@@ -8,6 +8,7 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.vertx.core.http.HttpMethod;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -15,6 +16,15 @@ import org.jspecify.annotations.Nullable;
 
 /** A declared {@link Route} with its command and its handler. Immutable; the handler is confined to one event loop. */
 public final class HttpRoute {
+    /**
+     * Of two routes that match a request, the first answers. A literal segment precedes a variable one. REST precedes the
+     * hivellm/synap-compatible API: {@code GET /api/v1/kv/stats} reads the key named "stats", so every key can be read.
+     */
+    public static final Comparator<HttpRoute> PRECEDENCE = Comparator.comparing(
+                    (HttpRoute route) -> route.dialect() != ApiDialect.REST)
+            .thenComparing(route -> route.path.shape())
+            .thenComparing(route -> route.method.name());
+
     /** Another route with the same path, which answers the requests that fulfil a condition. */
     private record Alternative(HttpRoute route, Predicate<HttpServerExchange> condition) {}
 
@@ -26,6 +36,7 @@ public final class HttpRoute {
 
     // Derived once, because each request needs them.
     private final HttpMethod method;
+    private final PathTemplate path;
     private final FieldSchema query;
     private final FieldSchema request;
 
@@ -49,6 +60,7 @@ public final class HttpRoute {
         this.gate = gate;
         this.alternative = alternative;
         this.method = HttpMethod.valueOf(declared.method());
+        this.path = new PathTemplate(declared.template());
         this.query = declared.queryOf(spec);
         this.request = declared.requestOf(spec);
     }
@@ -81,6 +93,10 @@ public final class HttpRoute {
 
     public HttpMethod method() {
         return method;
+    }
+
+    PathTemplate path() {
+        return path;
     }
 
     public String summary() {
@@ -165,17 +181,7 @@ public final class HttpRoute {
         return method.equals(second.method) && matches(second.template());
     }
 
-    public boolean matches(String path) {
-        String[] own = template().split("/", -1);
-        String[] parts = path.split("/", -1);
-        if (own.length != parts.length) {
-            return false;
-        }
-        for (int i = 0; i < own.length; i++) {
-            if (!own[i].startsWith("{") && !own[i].equals(parts[i])) {
-                return false;
-            }
-        }
-        return true;
+    public boolean matches(String requestPath) {
+        return path.matches(requestPath);
     }
 }

@@ -61,9 +61,7 @@ public final class HttpRoutes {
         return all;
     }
 
-    /** The start of its path, such as {@code /api/v1/queues}. */
     private static String resource(HttpRoute route) {
-        int end = route.template().indexOf('/', Route.PREFIX.length() + 1);
-        return end < 0 ? route.template() : route.template().substring(0, end);
+        return PathTemplate.resource(route.template());
     }
 }

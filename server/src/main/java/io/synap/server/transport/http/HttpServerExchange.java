@@ -41,11 +41,10 @@ public final class HttpServerExchange extends PendingReply {
     final HttpRequestDispatcher dispatcher;
     private final HttpServerRequest request;
     private final String path;
-    private final RouteTable.Match match = new RouteTable.Match();
     final HttpConnectionState connection;
 
     // The request.
-    RouteTable.@Nullable Entry entry;
+    HttpRouter.@Nullable Entry entry;
     /** Which request of its connection it is. */
     long number;
 
@@ -95,7 +94,7 @@ public final class HttpServerExchange extends PendingReply {
             JsonResultEncoder out) {
         this.dispatcher = dispatcher;
         this.request = request;
-        this.path = RouteTable.versioned(request.path());
+        this.path = HttpRouter.versioned(request.path());
         this.connection = connection;
         this.identity = connection.client.identity();
         this.out = out;
@@ -109,12 +108,12 @@ public final class HttpServerExchange extends PendingReply {
 
     /** Decodes a variable part of the path. The result can be any bytes. */
     public void path(int parameter, NativeByteString target) {
-        target.setPercentDecoded(path, match.starts[parameter], match.ends[parameter]);
+        route().path().decode(path, parameter, target);
     }
 
     /** The number of variable parts in the path. */
     public int pathParameters() {
-        return match.count;
+        return route().path().variables();
     }
 
     /** The form of the route's errors. */
@@ -206,8 +205,8 @@ public final class HttpServerExchange extends PendingReply {
         return found().route();
     }
 
-    private RouteTable.Entry found() {
-        RouteTable.Entry found = entry;
+    private HttpRouter.Entry found() {
+        HttpRouter.Entry found = entry;
         if (found == null) {
             throw new IllegalStateException("no route");
         }
@@ -328,10 +327,6 @@ public final class HttpServerExchange extends PendingReply {
         return request;
     }
 
-    RouteTable.Match match() {
-        return match;
-    }
-
     @Override
     public ClientIdentity identity() {
         return identity;
@@ -389,7 +384,7 @@ public final class HttpServerExchange extends PendingReply {
     @Override
     protected String label() {
         // The template, not the path: the variable parts are names that clients have chosen.
-        RouteTable.Entry found = entry;
+        HttpRouter.Entry found = entry;
         return found == null ? UNKNOWN : found.route().template();
     }
 

@@ -25,7 +25,7 @@ final class ProblemDetailsWriter {
             return;
         }
         exchange.status(code.httpStatus());
-        RouteTable.Entry found = exchange.entry;
+        HttpRouter.Entry found = exchange.entry;
         if (found != null && found.route().dialect() == ApiDialect.SHORT) {
             writeShort(exchange.out(), code, detail);
         } else if (found == null || !writeForExtension(exchange, found.route(), code, detail)) {

@@ -2,13 +2,11 @@ package io.synap.server.transport.http.openapi;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.transport.http.HttpRoute;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,10 +99,7 @@ public record OpenApiExample(
             String[] target = request[2].split("\\?", 2);
             routes.stream()
                     .filter(route -> route.method().name().equals(request[1]) && route.matches(target[0]))
-                    // As in RouteTable: REST comes first, and a literal before a variable, whose brace is the higher
-                    // character.
-                    .min(Comparator.comparing((HttpRoute route) -> route.dialect() != ApiDialect.REST)
-                            .thenComparing(HttpRoute::template))
+                    .min(HttpRoute.PRECEDENCE)
                     .ifPresent(route -> examples.add(new OpenApiExample(
                             section.heading(),
                             route,
