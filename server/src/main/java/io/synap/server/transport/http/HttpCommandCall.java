@@ -1,9 +1,13 @@
 package io.synap.server.transport.http;
 
+import io.synap.engine.family.DataTypeStore;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.transport.http.header.TrustedProxies;
 import java.util.List;
@@ -103,5 +107,26 @@ public abstract class HttpCommandCall implements CommandCall {
         Object host =
                 sender == null || sender.host() == null ? exchange.request().authority() : sender.host();
         return host == null ? "" : HttpLeaderForwarder.scheme(exchange) + "://" + host;
+    }
+
+    @Override
+    public JsonResultEncoder out() {
+        return exchange.out();
+    }
+
+    @Override
+    public void defer(IncrementalReply slice) {
+        exchange.defer(slice);
+    }
+
+    @Override
+    public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
+        exchange.poll(kind, names, waitMillis, poll);
+    }
+
+    @Override
+    public void absent(String message) {
+        exchange.missed();
+        out().nullValue();
     }
 }

@@ -13,6 +13,7 @@ import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.RequestHeaderReader;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -38,9 +39,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -334,20 +335,15 @@ final class HttpLeaderForwarder {
         return exchange.connection.secure ? "https" : "http";
     }
 
-    private interface Header {
-        void set(String name, String value);
-    }
-
-    private static void copy(MultiMap from, Header to) {
+    private static void copy(MultiMap from, BiConsumer<String, String> to) {
         // The header Connection names further ones.
-        List<String> named = from.getAll(HeaderNames.CONNECTION).stream()
-                .flatMap(each -> Stream.of(each.split(",", -1)))
-                .map(each -> each.strip().toLowerCase(Locale.ROOT))
+        List<String> named = RequestHeaderReader.tokens(from, HeaderNames.CONNECTION)
+                .map(each -> each.toLowerCase(Locale.ROOT))
                 .toList();
         for (Map.Entry<String, String> header : from) {
             String name = header.getKey().toLowerCase(Locale.ROOT);
             if (!NOT_FORWARDED.contains(name) && !named.contains(name)) {
-                to.set(header.getKey(), header.getValue());
+                to.accept(header.getKey(), header.getValue());
             }
         }
     }

@@ -48,11 +48,6 @@ public final class HttpMetrics implements TrafficSource {
         return routes.computeIfAbsent(bounded, _ -> new HttpRouteMetrics());
     }
 
-    /** The metrics of requests without a route. */
-    public HttpRouteMetrics unrouted(String method) {
-        return route(method, OTHER);
-    }
-
     @Override
     public long requests() {
         return routes.values().stream()

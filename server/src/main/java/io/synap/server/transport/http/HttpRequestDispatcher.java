@@ -5,15 +5,12 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.ReplyScheduler;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.socket.VertxInternals;
-import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonHeapEstimate;
@@ -22,10 +19,10 @@ import io.synap.server.transport.http.header.ContentTypes;
 import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.QueryString;
-import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -59,33 +56,26 @@ final class HttpRequestDispatcher {
     private final HttpAuthenticator login;
 
     HttpRequestDispatcher(
-            Vertx vertx,
-            Context context,
-            CommandExecutor commands,
-            HttpRouter routes,
-            HttpRouter sockets,
-            CorsOriginGuard origins,
-            HttpLimits limits,
+            HttpApiServer.Setup setup,
+            SubscriptionTransport.Loop loop,
+            List<HttpRoute> routes,
+            List<HttpRoute> upgrades,
             HttpConnectionTracker connections,
-            RequestIdGenerator requestIds,
-            HttpResponseWriter replies,
-            DataNode node,
-            LeaderRouter route,
-            PeerTls peers) {
-        this.vertx = vertx;
-        this.commands = commands;
-        this.routes = routes;
-        this.sockets = sockets;
-        this.origins = origins;
-        this.limits = limits;
+            HttpResponseWriter replies) {
+        this.vertx = loop.vertx();
+        this.commands = loop.commands();
+        this.routes = new HttpRouter(vertx, routes, commands, setup.metrics());
+        this.sockets = new HttpRouter(vertx, upgrades, commands, setup.metrics());
+        this.origins = setup.origins();
+        this.limits = setup.limits();
         this.connections = connections;
-        this.requestIds = requestIds;
-        this.bodies = new RequestBodyReader.Budget(
-                limits.pendingBodyBytesMax(), VertxInternals.eventLoop(context), new EventLoopExecutor(context));
+        this.requestIds = setup.requestIds();
+        this.bodies = new RequestBodyReader.Budget(limits.pendingBodyBytesMax(), loop.timers(), loop.executor());
         this.replies = replies;
-        this.node = node;
-        this.leader = new HttpLeaderForwarder(vertx, route, peers, limits.connectionsMax(), replies);
-        this.login = new HttpAuthenticator(commands.control().authenticator(), new EventLoopExecutor(context));
+        this.node = loop.node();
+        this.leader =
+                new HttpLeaderForwarder(vertx, loop.groups().route(), setup.peers(), limits.connectionsMax(), replies);
+        this.login = new HttpAuthenticator(commands.control().authenticator(), loop.executor());
     }
 
     void handle(HttpServerRequest request) {
@@ -128,30 +118,29 @@ final class HttpRequestDispatcher {
         }
         try {
             if (refusal != null && !node.isBehindLeader()) {
-                ReplyScheduler.fail(exchange, refusal);
-                replies.send(exchange);
+                refuse(exchange, refusal);
             } else if (!admit(exchange, exchange.request().method())) {
                 replies.send(exchange);
             } else if (isForLeader(exchange)) {
                 leader.forward(exchange, refusal == null ? this::execute : this::identifyAgain);
             } else if (refusal != null) {
-                ReplyScheduler.fail(exchange, refusal);
-                replies.send(exchange);
+                refuse(exchange, refusal);
             } else {
                 execute(exchange);
             }
         } catch (RuntimeException wrong) {
-            ReplyScheduler.fail(exchange, wrong);
-            replies.send(exchange);
+            refuse(exchange, wrong);
         }
     }
 
     /** This node leads by now, so that it knows all clients. */
     private void identifyAgain(HttpServerExchange exchange) {
-        login.identify(exchange, () -> execute(exchange), wrong -> {
-            ReplyScheduler.fail(exchange, wrong);
-            replies.send(exchange);
-        });
+        login.identify(exchange, () -> execute(exchange), wrong -> refuse(exchange, wrong));
+    }
+
+    private void refuse(HttpServerExchange exchange, Throwable reason) {
+        ReplyScheduler.fail(exchange, reason);
+        replies.send(exchange);
     }
 
     private boolean isForLeader(HttpServerExchange exchange) {
@@ -171,8 +160,7 @@ final class HttpRequestDispatcher {
                 readBody(exchange, exchange.route());
             }
         } catch (RuntimeException wrong) {
-            ReplyScheduler.fail(exchange, wrong);
-            replies.send(exchange);
+            refuse(exchange, wrong);
         }
     }
 
@@ -406,8 +394,7 @@ final class HttpRequestDispatcher {
                         },
                         wrong -> {
                             out.clear();
-                            ReplyScheduler.fail(exchange, wrong);
-                            replies.send(exchange);
+                            refuse(exchange, wrong);
                         });
     }
 

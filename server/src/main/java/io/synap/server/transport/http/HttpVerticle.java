@@ -60,20 +60,8 @@ final class HttpVerticle extends VerticleBase {
         }
         HttpResponseWriter replies =
                 new HttpResponseWriter(context, limits.gzipBytesMin(), setup.metrics(), services.newAccessRecordSink());
-        HttpRequestDispatcher dispatcher = new HttpRequestDispatcher(
-                vertx,
-                context,
-                commands,
-                new HttpRouter(vertx, routes, commands, setup.metrics()),
-                new HttpRouter(vertx, upgrades, commands, setup.metrics()),
-                setup.origins(),
-                limits,
-                connections,
-                setup.requestIds(),
-                replies,
-                services.node(),
-                route,
-                setup.peers());
+        HttpRequestDispatcher dispatcher =
+                new HttpRequestDispatcher(setup, own, routes, upgrades, connections, replies);
         vertx.setPeriodic(SWEEP_MILLIS, timer -> {
             long now = System.nanoTime();
             connections.sweep(now);

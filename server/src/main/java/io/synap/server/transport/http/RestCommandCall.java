@@ -1,17 +1,12 @@
 package io.synap.server.transport.http;
 
-import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.Route;
-import io.synap.server.core.dispatch.IncrementalReply;
-import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
-import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.RequestParameters;
 import java.io.InputStream;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -38,23 +33,8 @@ public final class RestCommandCall extends HttpCommandCall {
     }
 
     @Override
-    public JsonResultEncoder out() {
-        return exchange.out();
-    }
-
-    @Override
     public void stream(LargeValueBody large) {
         exchange.stream(large);
-    }
-
-    @Override
-    public void defer(IncrementalReply slice) {
-        exchange.defer(slice);
-    }
-
-    @Override
-    public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
-        exchange.poll(kind, names, waitMillis, poll);
     }
 
     @Override

@@ -1,17 +1,12 @@
 package io.synap.server.transport.http;
 
-import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.dispatch.IncrementalReply;
-import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.ReplyScheduler;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.value.JsonHeapEstimate;
-import io.synap.server.core.value.JsonResultEncoder;
 import io.vertx.core.Vertx;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
@@ -96,28 +91,7 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
     }
 
     @Override
-    public final JsonResultEncoder out() {
-        return exchange.out();
-    }
-
-    @Override
-    public final void defer(IncrementalReply slice) {
-        exchange.defer(slice);
-    }
-
-    @Override
-    public final void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
-        exchange.poll(kind, names, waitMillis, poll);
-    }
-
-    @Override
     public final <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
         exchange.await(stage, reply);
-    }
-
-    @Override
-    public final void absent(String message) {
-        exchange.missed();
-        out().nullValue();
     }
 }

@@ -38,7 +38,6 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     private static final int SCRATCH_BYTES = 16 * 1024;
     private static final int STAGED_BYTES_MAX = 256 * 1024;
-    private static final String PREFIX = "/api/v1";
 
     private final Loop loop;
     private final WebSocketCounters metrics;
@@ -108,8 +107,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     private static void add(List<HttpRoute> routes, HttpRoute route) {
         routes.add(route);
-        if (!route.template().startsWith(PREFIX)) {
-            routes.add(route.at(PREFIX + route.template()));
+        if (!route.template().startsWith(Route.PREFIX)) {
+            routes.add(route.at(Route.PREFIX + route.template()));
         }
     }
 
@@ -127,8 +126,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         if (path != null) {
             SubscriptionPrechecks.ensureServed(exchange, path);
         }
-        List<String> asked = exchange.request().headers().getAll("sec-websocket-protocol");
-        SubprotocolCodec chosen = WebSocketOpeningHandshake.subprotocol(asked, codecs);
+        SubprotocolCodec chosen =
+                WebSocketOpeningHandshake.subprotocol(exchange.request().headers(), codecs);
         PerMessageDeflate deflation = settings.compression()
                 ? PerMessageDeflate.accept(exchange.request().headers().getAll("sec-websocket-extensions"), deflate())
                 : null;

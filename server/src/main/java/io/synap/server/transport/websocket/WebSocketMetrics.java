@@ -3,6 +3,7 @@ package io.synap.server.transport.websocket;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.PerEventLoopMetrics;
 import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.transport.websocket.WebSocketCounters.Counter;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -17,12 +18,12 @@ public final class WebSocketMetrics implements TrafficSource {
 
     @Override
     public long requests() {
-        return counters.sum(WebSocketCounters::messagesReceived);
+        return sum(Counter.MESSAGES_RECEIVED);
     }
 
     @Override
     public long faults() {
-        return counters.sum(WebSocketCounters::unavailable);
+        return sum(Counter.UNAVAILABLE);
     }
 
     @Override
@@ -30,11 +31,11 @@ public final class WebSocketMetrics implements TrafficSource {
         families.gauge(
                 "websocket_connections_active",
                 "Open WebSockets.",
-                points -> points.add(counters.sum(WebSocketCounters::open)));
+                points -> points.add(sum(Counter.OPENED) - sum(Counter.CLOSED)));
         families.counter(
                 "websocket_connections_opened_total",
                 "WebSockets that were opened.",
-                points -> points.add(counters.sum(WebSocketCounters::openedInAll)));
+                points -> points.add(sum(Counter.OPENED)));
         families.counter(
                 "websocket_closed_total",
                 "WebSockets that were closed, by code; 1006 without a close frame, 0 for codes after the first"
@@ -43,14 +44,14 @@ public final class WebSocketMetrics implements TrafficSource {
         families.counter(
                 "websocket_messages_sent_total",
                 "Answers and events sent over WebSockets.",
-                points -> points.add(counters.sum(WebSocketCounters::messagesSent)));
+                points -> points.add(sum(Counter.MESSAGES_SENT)));
         families.counter(
                 "websocket_messages_received_total",
                 "Messages received over WebSockets.",
-                points -> points.add(counters.sum(WebSocketCounters::messagesReceived)));
+                points -> points.add(sum(Counter.MESSAGES_RECEIVED)));
         families.counter("websocket_bytes_total", "Bytes of WebSockets; those sent before compression.", points -> {
-            points.add(counters.sum(WebSocketCounters::bytesReceived), "direction", "received");
-            points.add(counters.sum(WebSocketCounters::bytesSent), "direction", "sent");
+            points.add(sum(Counter.BYTES_RECEIVED), "direction", "received");
+            points.add(sum(Counter.BYTES_SENT), "direction", "sent");
         });
         families.gauge(
                 "websocket_subscriptions",
@@ -59,7 +60,11 @@ public final class WebSocketMetrics implements TrafficSource {
         families.counter(
                 "websocket_slow_consumers_total",
                 "Connections and subscriptions closed because the client read too slowly.",
-                points -> points.add(counters.sum(WebSocketCounters::slowConsumers)));
+                points -> points.add(sum(Counter.SLOW_CONSUMERS)));
+    }
+
+    private long sum(Counter counter) {
+        return counters.sum(ofLoop -> ofLoop.get(counter));
     }
 
     private Map<Integer, Long> byCode() {

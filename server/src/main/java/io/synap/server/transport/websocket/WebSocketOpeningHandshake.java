@@ -2,6 +2,7 @@ package io.synap.server.transport.websocket;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.transport.http.header.RequestHeaderReader;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpVersion;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +30,7 @@ final class WebSocketOpeningHandshake {
         if (version != HttpVersion.HTTP_1_1) {
             throw malformed("WebSockets need HTTP/1.1");
         }
-        if (!hasToken(headers.getAll("connection"), "upgrade")) {
+        if (RequestHeaderReader.tokens(headers, "connection").noneMatch("upgrade"::equalsIgnoreCase)) {
             throw malformed("the header Connection must contain Upgrade");
         }
         String length = headers.get("content-length");
@@ -65,30 +66,13 @@ final class WebSocketOpeningHandshake {
         }
     }
 
-    /** Whether comma-separated values contain a token. Case does not matter. */
-    static boolean hasToken(List<String> values, String token) {
-        for (String value : values) {
-            for (String each : value.split(",", -1)) {
-                if (each.strip().equalsIgnoreCase(token)) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
-
     /** The first supported subprotocol that the client offers; null if there is none. */
-    static @Nullable SubprotocolCodec subprotocol(List<String> asked, List<SubprotocolCodec> codecs) {
-        for (String value : asked) {
-            for (String each : value.split(",", -1)) {
-                for (SubprotocolCodec codec : codecs) {
-                    if (codec.subprotocol().equals(each.strip())) {
-                        return codec;
-                    }
-                }
-            }
-        }
-        return null;
+    static @Nullable SubprotocolCodec subprotocol(MultiMap headers, List<SubprotocolCodec> codecs) {
+        return RequestHeaderReader.tokens(headers, "sec-websocket-protocol")
+                .flatMap(offered ->
+                        codecs.stream().filter(codec -> codec.subprotocol().equals(offered)))
+                .findFirst()
+                .orElse(null);
     }
 
     private static SynapException malformed(String detail) {

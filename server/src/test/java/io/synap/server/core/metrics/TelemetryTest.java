@@ -98,7 +98,7 @@ class TelemetryTest {
         http.route("GET", "/kv/{key}").record(200, 3_000_000, 0, 70, null);
         http.route("GET", "/kv/{key}").record(200, 3_000_000, 0, 70, null);
         http.route("GET", "/kv/{key}").record(404, 150_000, 0, 100, null);
-        http.unrouted("BREW").record(405, 100_000, 0, 0, null);
+        http.route("BREW", "other").record(405, 100_000, 0, 0, null);
         assertThat(family("synap_http_connections")).contains("synap_http_connections 1.0");
         assertThat(family("synap_http_requests_total"))
                 .contains(

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.process.RespClient;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RespTestServer;
-import io.synap.server.transport.resp.limit.RespSettings;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,7 +38,7 @@ class LargeCollectionsTest {
     @BeforeAll
     static void start() {
         server = RespTestServer.start(usual -> RespTestServer.withLimits(
-                RespSettings.defaults(usual.host(), 0, 1, 1 << 20), usual.limits(), 100, 0, OUTPUT_BYTES_MAX));
+                RespTestServer.defaultSettings(usual.host(), 0, 1, 1 << 20), usual.limits(), 100, 0, OUTPUT_BYTES_MAX));
     }
 
     @AfterAll

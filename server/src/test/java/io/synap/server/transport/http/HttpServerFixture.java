@@ -163,7 +163,7 @@ final class HttpServerFixture implements AutoCloseable {
                 null,
                 false,
                 WebSocketSettings.DEFAULTS,
-                new CorsOriginGuard(origins),
+                new CorsOriginGuard(origins, List.of(), false),
                 TrustedProxies.NONE,
                 AccessControl.OPEN,
                 ListenerTls.NONE,
@@ -210,7 +210,7 @@ final class HttpServerFixture implements AutoCloseable {
     }
 
     private static CorsOriginGuard loopback() {
-        return new CorsOriginGuard(List.of(CorsOriginGuard.LOOPBACK));
+        return new CorsOriginGuard(List.of(CorsOriginGuard.LOOPBACK), List.of(), false);
     }
 
     HttpServerFixture(

@@ -57,6 +57,7 @@ public final class RespTestServer implements AutoCloseable {
     static final long SNAPSHOT_MILLIS = 4_000_000_000_000L;
 
     private static final int VALUE_BYTES_MAX = 16 * 1024 * 1024;
+    private static final int MEBIBYTE = 1024 * 1024;
 
     private final Vertx vertx = TestEventLoops.start();
     private final StorageEngine engine;
@@ -93,8 +94,7 @@ public final class RespTestServer implements AutoCloseable {
                 new MemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 time,
                 new SplittableRandom(1));
-        RespSettings settings =
-                change.apply(RespSettings.defaults("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
+        RespSettings settings = change.apply(defaultSettings("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
         pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         LiveSettings live = new LiveSettings(SynapConfig.defaults());
         families = families(node, pubSub, live);
@@ -112,7 +112,7 @@ public final class RespTestServer implements AutoCloseable {
     /** The handlers of the Redis protocol, for a server of another transport. */
     public static RedisCommandBridge.Source commands(DataNode node, AccessControl control, PubSubService pubSub) {
         RespSharedState shared = new RespSharedState(
-                RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
+                defaultSettings("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
                 node,
                 control,
                 families(node, pubSub, new LiveSettings(SynapConfig.defaults())));
@@ -160,12 +160,12 @@ public final class RespTestServer implements AutoCloseable {
 
     /** With one event loop, so that a published message has arrived when the publisher has its reply. */
     public static RespTestServer onOneLoop() {
-        return start(settings -> RespSettings.defaults(settings.host(), 0, 1, VALUE_BYTES_MAX));
+        return start(settings -> defaultSettings(settings.host(), 0, 1, VALUE_BYTES_MAX));
     }
 
     /** With one event loop, where requests wait above this size of unread replies. */
     static RespTestServer waitingAt(long unreadBytes) {
-        RespSettings usual = RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX);
+        RespSettings usual = defaultSettings("127.0.0.1", 0, 1, VALUE_BYTES_MAX);
         return start(settings -> new RespSettings(
                 usual.host(),
                 usual.port(),
@@ -357,5 +357,23 @@ public final class RespTestServer implements AutoCloseable {
     /** Counts what the tests check. */
     private static RespCommandMetrics loopMetrics(RespMetrics transport) {
         return new RespCommandMetrics(transport, new CommandMetrics(0, ""), Tracing.OFF);
+    }
+
+    /** Settings with the default of every limit. */
+    public static RespSettings defaultSettings(String host, int port, int eventLoops, int valueBytesMax) {
+        return new RespSettings(
+                host,
+                port,
+                eventLoops,
+                RespLimits.forValues(valueBytesMax),
+                RespDynamicSettings.DEFAULTS,
+                4 * MEBIBYTE,
+                16L * MEBIBYTE,
+                64L * MEBIBYTE,
+                60_000,
+                32L * MEBIBYTE,
+                128L * MEBIBYTE,
+                64,
+                MEBIBYTE);
     }
 }

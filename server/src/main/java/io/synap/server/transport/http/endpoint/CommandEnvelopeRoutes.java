@@ -13,7 +13,6 @@ import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
-import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.transport.http.HttpCommandCall;
 import io.synap.server.transport.http.HttpRoutes;
@@ -88,11 +87,6 @@ public final class CommandEnvelopeRoutes {
         }
 
         @Override
-        public JsonResultEncoder out() {
-            return exchange.out();
-        }
-
-        @Override
         public void stream(LargeValueBody large) {
             continued = true;
             exchange.stream(CommandEnvelope.enclose(large, requestId, payload));
@@ -127,12 +121,6 @@ public final class CommandEnvelopeRoutes {
         @Override
         public OperationRequester requester() {
             return CommandEnvelope.requester(named ? requestId : "", payload, exchange.requester());
-        }
-
-        @Override
-        public void absent(String message) {
-            exchange.missed();
-            out().nullValue();
         }
     }
 }

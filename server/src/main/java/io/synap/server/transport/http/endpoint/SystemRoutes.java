@@ -10,11 +10,11 @@ import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.HttpRoutes;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.RequestHeaderReader;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the console, health checks, metrics, snapshots and backups. Confined to one event loop. */
@@ -132,9 +132,7 @@ public final class SystemRoutes {
     }
 
     private static boolean prefersAsync(HttpServerExchange exchange) {
-        String prefer = exchange.header(HeaderNames.PREFER);
-        return prefer != null
-                && Stream.of(prefer.split(",", -1))
-                        .anyMatch(each -> each.strip().equalsIgnoreCase(RESPOND_ASYNC));
+        return RequestHeaderReader.tokens(exchange.request().headers(), HeaderNames.PREFER)
+                .anyMatch(RESPOND_ASYNC::equalsIgnoreCase);
     }
 }

@@ -31,15 +31,7 @@ public final class CorsOriginGuard {
     private final boolean exposed;
 
     /**
-     * A guard of a server that listens on loopback only.
-     *
      * @param origins {@link #LOOPBACK}, and others in the form that browsers send
-     */
-    public CorsOriginGuard(List<String> origins) {
-        this(origins, List.of(), false);
-    }
-
-    /**
      * @param names the names by which clients reach the server, besides those of loopback; {@code *.} stands for any
      *     beginning
      * @param exposed whether other machines can reach the server, by its IP addresses too

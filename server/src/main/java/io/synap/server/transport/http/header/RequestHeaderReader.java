@@ -3,8 +3,10 @@ package io.synap.server.transport.http.header;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
+import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads request headers that can be repeated or invalid. Stateless. */
@@ -31,5 +33,12 @@ public final class RequestHeaderReader {
     public static @Nullable String traceparent(HttpServerRequest request) {
         String sent = request.getHeader(HeaderNames.TRACEPARENT);
         return sent == null || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1 ? null : sent;
+    }
+
+    /** The elements of a comma-separated header, from all its occurrences. */
+    public static Stream<String> tokens(MultiMap headers, CharSequence name) {
+        return headers.getAll(name).stream()
+                .flatMap(value -> Stream.of(value.split(",", -1)))
+                .map(String::strip);
     }
 }

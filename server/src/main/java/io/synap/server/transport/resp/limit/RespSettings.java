@@ -32,24 +32,4 @@ public record RespSettings(
         long buffersBytesMax,
         int heldBatchesMax,
 
-        int eventBytesMax) {
-    private static final int MEBIBYTE = 1024 * 1024;
-
-    /** Settings with the default of every limit. */
-    public static RespSettings defaults(String host, int port, int eventLoops, int valueBytesMax) {
-        return new RespSettings(
-                host,
-                port,
-                eventLoops,
-                RespLimits.forValues(valueBytesMax),
-                RespDynamicSettings.DEFAULTS,
-                4 * MEBIBYTE,
-                16L * MEBIBYTE,
-                64L * MEBIBYTE,
-                60_000,
-                32L * MEBIBYTE,
-                128L * MEBIBYTE,
-                64,
-                MEBIBYTE);
-    }
-}
+        int eventBytesMax) {}
