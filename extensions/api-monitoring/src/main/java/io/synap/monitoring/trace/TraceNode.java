@@ -2,27 +2,23 @@ package io.synap.monitoring.trace;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.http.Traceparent;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /** One event, message, job, request or log record of a trace. Confined to one thread. */
 final class TraceNode {
     static final int TEXT_CHARS_MAX = 256;
 
     /** In the order in which nodes of the same time are shown. */
-    enum Kind {
+    enum Kind implements LowerCaseEnum {
         REQUEST,
         EVENT,
         JOB,
         MESSAGE,
-        LOG;
-
-        String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        LOG
     }
 
     /** A node names its parent by an id, or by a span. {@code link} says which field has it. */

@@ -1,8 +1,8 @@
 package io.synap.extension.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.extension.text.SnakeCaseJson;
-import java.util.Locale;
 
 /**
  * Where a request came from. A text that is not known is empty, and such a coordinate is NaN. Immutable.
@@ -13,15 +13,11 @@ public record GeoLocation(String country, String region, String city, double lat
     public static final GeoLocation NONE = new GeoLocation("", "", "", Double.NaN, Double.NaN, Source.NONE);
 
     /** The location's source. The order is stored. */
-    public enum Source {
+    public enum Source implements LowerCaseEnum {
         NONE,
         PLATFORM,
         HEADER,
-        IP;
-
-        public String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        IP
     }
 
     public boolean isKnown() {

@@ -1,13 +1,13 @@
 package io.synap.extension.tokenbudget;
 
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 
 /** The level of detail that a reader wants. Immutable. */
-public enum DetailTier {
+public enum DetailTier implements LowerCaseEnum {
     MINIMAL(800, 80, 10),
     STANDARD(4000, 200, 40),
     FULL(10_000, 4000, 100);
@@ -32,10 +32,6 @@ public enum DetailTier {
             throw ExtensionRequest.invalid("tier must be minimal, standard or full");
         }
         return values()[TEXTS.indexOf(text)];
-    }
-
-    public String text() {
-        return name().toLowerCase(Locale.ROOT);
     }
 
     /** The budget of one answer. */

@@ -90,7 +90,7 @@ public final class AssistantCommands {
             return ExtensionReply.of(
                     prepared.sources().deepCopy().<ObjectNode>set("prompt", SnakeCaseJson.tree(prepared.prompt())));
         }
-        if (!request.isRouted() || !(request.flag(STREAM, streamsByDefault))) {
+        if (!request.isRouted() || !request.flag(STREAM, streamsByDefault)) {
             return ExtensionReply.of(answer(parsedRequest, null));
         }
         return new ExtensionReply.Stream(

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.ExportDescriptors;
 import io.synap.logs.store.LogProjectStore;
@@ -17,7 +18,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
-import java.util.stream.Stream;
 
 /** The routes that export analyses and records. Thread-safe. */
 public final class ExportCommands {
@@ -93,15 +93,9 @@ public final class ExportCommands {
             throw ExtensionRequest.invalid(
                     "an analysis of a room keeps no records; read the room, or choose another table");
         }
-        return Stream.of(ExportTable.values())
-                .filter(each -> each.text().equals(name))
-                .findFirst()
-                .orElseThrow(() -> ExtensionRequest.invalid("table must be one of "
-                        + String.join(
-                                ", ",
-                                Stream.of(ExportTable.values())
-                                        .map(ExportTable::text)
-                                        .toList())));
+        return LowerCaseEnum.find(ExportTable.values(), name)
+                .orElseThrow(() -> ExtensionRequest.invalid(
+                        "table must be one of " + String.join(", ", LowerCaseEnum.texts(ExportTable.values()))));
     }
 
     private long write(ExtensionRequest request, ExportRecordReader records, ExportDownload.Sink rows)

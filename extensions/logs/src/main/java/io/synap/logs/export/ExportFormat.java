@@ -1,9 +1,9 @@
 package io.synap.logs.export;
 
-import java.util.Locale;
+import io.synap.extension.text.LowerCaseEnum;
 
 /** An export's file format. */
-public enum ExportFormat {
+public enum ExportFormat implements LowerCaseEnum {
     HTML("text/html"),
     JSON("application/json"),
     JSONL("application/x-ndjson"),
@@ -22,10 +22,5 @@ public enum ExportFormat {
 
     public String contentType() {
         return media.startsWith("text/") ? media + "; charset=utf-8" : media;
-    }
-
-    /** As in a route, and at the end of a file name. */
-    public String text() {
-        return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -3,13 +3,13 @@ package io.synap.logs.export;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.query.records.LogRecordQuery;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 
 /** The row type of an export, with its CSV columns. */
-enum ExportTable {
+enum ExportTable implements LowerCaseEnum {
     RECORDS("time=time_ms level source_name logger thread message trace_id pattern_id body attributes id"),
     PATTERNS("pattern_id count category template level severity confidence first=first_ms last=last_ms example"),
     ANOMALIES("from=from_ms to=to_ms kind level score observed expected threshold explanation template source_name"
@@ -47,10 +47,6 @@ enum ExportTable {
 
     ExportTable(String columns) {
         this.columns = columns;
-    }
-
-    String text() {
-        return name().toLowerCase(Locale.ROOT);
     }
 
     List<Column> columns() {

@@ -1,10 +1,10 @@
 package io.synap.logs.analysis.anomaly;
 
 import io.synap.extension.command.ExtensionRequest;
-import java.util.Locale;
+import io.synap.extension.text.LowerCaseEnum;
 
 /** How little evidence makes a finding. */
-public enum AnomalySensitivity {
+public enum AnomalySensitivity implements LowerCaseEnum {
     LOW(0.0001, 0.002, 2),
     MEDIUM(0.05, 0.01, 5),
     HIGH(2, 0.05, 50);
@@ -24,16 +24,8 @@ public enum AnomalySensitivity {
 
     /** @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT */
     public static AnomalySensitivity of(String text) {
-        for (AnomalySensitivity each : values()) {
-            if (each.text().equals(text)) {
-                return each;
-            }
-        }
-        throw ExtensionRequest.invalid("sensitivity must be low, medium or high");
-    }
-
-    public String text() {
-        return name().toLowerCase(Locale.ROOT);
+        return LowerCaseEnum.find(values(), text)
+                .orElseThrow(() -> ExtensionRequest.invalid("sensitivity must be low, medium or high"));
     }
 
     /** The natural logarithm of the odds that one of so many tests must beat. */

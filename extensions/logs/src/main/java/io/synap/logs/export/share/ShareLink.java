@@ -1,8 +1,8 @@
 package io.synap.logs.export.share;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.extension.text.SnakeCaseJson;
-import java.util.Locale;
 
 /**
  * A share link as it is stored. Immutable.
@@ -27,15 +27,11 @@ record ShareLink(
         long views,
         long viewedMs,
         long revokedMs) {
-    enum Status {
+    enum Status implements LowerCaseEnum {
         ACTIVE,
         EXPIRED,
         USED_UP,
-        REVOKED;
-
-        String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        REVOKED
     }
 
     Status status(long now) {

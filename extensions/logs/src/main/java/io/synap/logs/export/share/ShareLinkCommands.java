@@ -13,6 +13,7 @@ import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.ReportExporter;
@@ -73,9 +74,7 @@ public final class ShareLinkCommands {
                 .text("name", ShareLink::name)
                 .ranked(
                         "status",
-                        Stream.of(ShareLink.Status.values())
-                                .map(ShareLink.Status::text)
-                                .toList(),
+                        LowerCaseEnum.texts(ShareLink.Status.values()),
                         link -> link.status(now.getAsLong()).text())
                 .text("created_by", ShareLink::createdBy)
                 .integer("views", ShareLink::views)

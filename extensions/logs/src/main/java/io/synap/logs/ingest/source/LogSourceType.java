@@ -1,12 +1,12 @@
 package io.synap.logs.ingest.source;
 
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.store.MetadataStore;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The types of sources, with their arguments and how many of them can be started. */
-enum LogSourceType {
+enum LogSourceType implements LowerCaseEnum {
     PUSH(MetadataStore.ITEMS_MAX),
     SYSLOG(32, "port", "protocol"),
     GELF(32, "port", "protocol"),
@@ -26,10 +26,6 @@ enum LogSourceType {
 
     static Optional<LogSourceType> named(String text) {
         return Stream.of(values()).filter(type -> type.text().equals(text)).findAny();
-    }
-
-    String text() {
-        return name().toLowerCase(Locale.ROOT);
     }
 
     boolean takes(String argument) {

@@ -15,6 +15,7 @@ import static io.synap.logs.descriptor.LogSourceDescriptors.URL;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.descriptor.LogSourceDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
@@ -26,7 +27,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Reads the definition of a source from a request. Its methods throw INVALID_ARGUMENT. Stateless. */
 final class SourceDefinitionParser {
@@ -48,10 +48,8 @@ final class SourceDefinitionParser {
     /** @param id for a request that has none */
     static LogSourceDefinition of(ExtensionRequest request, String id, long nowMillis) {
         LogSourceType type = LogSourceType.named(request.text(TYPE))
-                .orElseThrow(() -> ExtensionRequest.invalid("type must be one of "
-                        + Stream.of(LogSourceType.values())
-                                .map(LogSourceType::text)
-                                .toList()));
+                .orElseThrow(() ->
+                        ExtensionRequest.invalid("type must be one of " + LowerCaseEnum.texts(LogSourceType.values())));
         for (Field field : LogSourceDescriptors.TYPE_SETTINGS.fields()) {
             String name = field.name();
             if (request.has(field) && !type.takes(name)) {

@@ -1,6 +1,6 @@
 package io.synap.logs.query.index;
 
-import java.util.Locale;
+import io.synap.extension.text.LowerCaseEnum;
 
 /**
  * The state of the index of a node. Immutable.
@@ -11,7 +11,7 @@ import java.util.Locale;
  */
 public record IndexStatus(State state, String reason, long rebuiltMillis, String rebuiltReason) {
     /** What the index does. */
-    public enum State {
+    public enum State implements LowerCaseEnum {
         /** It checks its files. */
         STARTING,
         /** It follows the rooms. */
@@ -19,11 +19,7 @@ public record IndexStatus(State state, String reason, long rebuiltMillis, String
         /** It was lost or damaged, and does not have all records yet. */
         REBUILDING,
         /** It cannot write, and tries again. */
-        PAUSED;
-
-        public String text() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        PAUSED
     }
 
     IndexStatus with(State other, String why) {

@@ -10,13 +10,9 @@ public final class MetricSeries {
     private final BitSet present;
 
     MetricSeries(SortedMap<String, String> labels, int steps) {
-        this(labels, new double[steps], new BitSet(steps));
-    }
-
-    private MetricSeries(SortedMap<String, String> labels, double[] values, BitSet present) {
         this.labels = labels;
-        this.values = values;
-        this.present = present;
+        this.values = new double[steps];
+        this.present = new BitSet(steps);
     }
 
     public SortedMap<String, String> labels() {
