@@ -2,21 +2,20 @@ package io.synap.logs.ingest.shipper;
 
 import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 
 /** The fields of a message in protobuf's binary form. Confined to one thread. */
 final class BinaryProtobufReader implements ProtobufFieldReader {
-    private static final int VARINT = 0;
-    private static final int FIXED_64 = 1;
-    private static final int BYTES = 2;
-    private static final int FIXED_32 = 5;
 
     private final byte[] bytes;
     private final int from;
     private final int to;
-    private int at;
+    private final CodedInputStream in;
     private long tag;
     /** A number, or the length of the bytes that end at the position. */
     private long value;
@@ -25,51 +24,49 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
         this.bytes = bytes;
         this.from = from;
         this.to = to;
-        this.at = from;
+        this.in = CodedInputStream.newInstance(bytes, from, to - from);
     }
 
     @Override
     public boolean next() {
-        if (at == to) {
+        if (position() == to) {
             return false;
         }
         tag = varint();
-        value = switch (tag >>> 3 == 0 ? -1 : (int) tag & 7) {
-            case VARINT -> varint();
-            case FIXED_64 -> fixed(Long.BYTES);
-            case FIXED_32 -> fixed(Integer.BYTES);
-            case BYTES -> skip(varint());
-            default -> throw malformed("protobuf: an invalid tag before byte " + at);
-        };
+        try {
+            value = switch (tag >>> 3 == 0 ? -1 : wireType()) {
+                case WireFormat.WIRETYPE_VARINT -> varint();
+                case WireFormat.WIRETYPE_FIXED64 -> in.readFixed64();
+                case WireFormat.WIRETYPE_FIXED32 -> Integer.toUnsignedLong(in.readFixed32());
+                case WireFormat.WIRETYPE_LENGTH_DELIMITED -> skip(varint());
+                default -> throw malformed("protobuf: an invalid tag before byte " + position());
+            };
+        } catch (IOException truncated) {
+            throw malformed("protobuf: the field at byte " + position() + " is longer than its message");
+        }
         return true;
     }
 
+    /** Also for tags and lengths, whose upper bits the library's 32-bit methods would ignore. */
     private long varint() {
-        long number = 0;
-        for (int shift = 0; shift < Long.SIZE && at < to; shift += 7) {
-            number |= (bytes[at] & 0x7fL) << shift;
-            if (bytes[at++] >= 0) {
-                return number;
-            }
+        try {
+            return in.readRawVarint64();
+        } catch (IOException endless) {
+            throw malformed("protobuf: a number does not end before byte " + position());
         }
-        throw malformed("protobuf: a number does not end before byte " + at);
     }
 
-    private long fixed(int length) {
-        skip(length);
-        long number = 0;
-        for (int i = 1; i <= length; i++) {
-            number = number << 8 | (bytes[at - i] & 0xff);
-        }
-        return number;
-    }
-
-    private long skip(long length) {
-        if (length < 0 || length > to - at) {
-            throw malformed("protobuf: the field at byte " + at + " is longer than its message");
-        }
-        at += (int) length;
+    private long skip(long length) throws IOException {
+        in.skipRawBytes(Math.clamp(length, -1, Integer.MAX_VALUE));
         return length;
+    }
+
+    private int position() {
+        return from + in.getTotalBytesRead();
+    }
+
+    private int wireType() {
+        return WireFormat.getTagWireType((int) tag);
     }
 
     @Override
@@ -84,17 +81,17 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
 
     @Override
     public ProtobufFieldReader message() {
-        return new BinaryProtobufReader(bytes, start(), at);
+        return new BinaryProtobufReader(bytes, start(), position());
     }
 
     @Override
     public String text() {
-        return IngestTextDecoder.decode(bytes, start(), at);
+        return IngestTextDecoder.decode(bytes, start(), position());
     }
 
     @Override
     public long integer() {
-        require((tag & 7) != BYTES);
+        require(wireType() != WireFormat.WIRETYPE_LENGTH_DELIMITED);
         return value;
     }
 
@@ -124,17 +121,17 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
     }
 
     private byte[] content() {
-        return Arrays.copyOfRange(bytes, start(), Math.min(at, start() + IngestTextDecoder.BYTES_MAX));
+        return Arrays.copyOfRange(bytes, start(), Math.min(position(), start() + IngestTextDecoder.BYTES_MAX));
     }
 
     private int start() {
-        require((tag & 7) == BYTES);
-        return at - (int) value;
+        require(wireType() == WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        return position() - (int) value;
     }
 
     private void require(boolean hasType) {
         if (!hasType) {
-            throw malformed("protobuf: field " + (tag >>> 3) + " before byte " + at + " has the wrong type");
+            throw malformed("protobuf: field " + (tag >>> 3) + " before byte " + position() + " has the wrong type");
         }
     }
 }
