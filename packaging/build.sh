@@ -72,7 +72,7 @@ run_maven() {
     # This build compiles no tests, and after it ./synap test cannot tell what has changed.
     load test
     delete_stale_classes
-    maven -pl "$1" -am -Dmaven.test.skip -Dprotobuf.skip -Dmaven.source.skip -Dmaven.javadoc.skip package 2>&1 | show_progress ||
+    maven -pl "$1" -am -Dmaven.test.skip -Dmaven.source.skip -Dmaven.javadoc.skip package 2>&1 | show_progress ||
         fail "the build failed; its errors are above."
     is_built || fail "Maven succeeded, but $server_jar is missing."
 }

@@ -163,12 +163,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
-      <version>${version.protobuf}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>com.github.loki4j</groupId>
       <artifactId>loki-logback-appender</artifactId>
       <version>${version.loki4j}</version>
@@ -246,6 +240,7 @@
               <goal>generate-test</goal>
             </goals>
             <configuration>
+              <skip>${maven.test.skip}</skip>
               <sourceDirectories>
                 <sourceDirectory>${project.basedir}/../protocol/src/main/proto</sourceDirectory>
               </sourceDirectories>

@@ -1,10 +1,11 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
+import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import org.apache.ratis.client.RaftClient;
-import org.apache.ratis.protocol.Message;
 
 /** The persistent RPC connection of a spare to the presumed leader. Confined to one thread. */
 public final class LeaderConnection implements Closeable {
@@ -31,13 +32,18 @@ public final class LeaderConnection implements Closeable {
 
     /** Fetches the leader's own status. */
     public MemberStatus memberStatus() throws IOException {
-        return call(open -> MemberStatus.parse(RaftGroupClient.send(open, leader, Message.EMPTY, 0)));
+        return MembershipRpcCodec.fromProto(
+                send(MembershipRpcCodec.STATUS_REQUEST).getStatus());
     }
 
     /** Sends the heartbeat of a spare; returns all spares that the leader knows. */
     public List<SpareStatus> heartbeat(SpareStatus self) throws IOException {
-        return call(open -> SpareStatus.parse(
-                RaftGroupClient.membershipRpc(open, leader, SpareStatus.REQUEST + SpareStatus.print(List.of(self)))));
+        return MembershipRpcCodec.fromProto(
+                send(MembershipRpcCodec.sparesRequest(List.of(self))).getSpares());
+    }
+
+    private MemberResponse send(MemberRequest request) throws IOException {
+        return call(open -> RaftGroupClient.send(open, leader, request));
     }
 
     private <T> T call(RaftGroupClient.ClientRpc<T> rpc) throws IOException {

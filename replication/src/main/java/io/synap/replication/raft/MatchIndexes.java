@@ -3,6 +3,8 @@ package io.synap.replication.raft;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.raft.v1.MembershipProtos.MatchIndexList;
+import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -20,8 +22,6 @@ import org.slf4j.LoggerFactory;
  * members merge them in any order.
  */
 final class MatchIndexes {
-    /** The prefix of the RPC that exchanges match indexes. */
-    static final String REQUEST = "roll\n";
 
     private static final Logger LOG = LoggerFactory.getLogger(MatchIndexes.class);
     private static final String NAME = "CONFIRMED";
@@ -59,7 +59,9 @@ final class MatchIndexes {
 
     /** Afterwards both know what either of them knew. */
     void exchange(RaftGroupClient group, String member) throws IOException {
-        merge(group.membershipRpc(member, REQUEST + print()));
+        MemberRequest request =
+                MemberRequest.newBuilder().setMatchIndexes(toProto()).build();
+        merge(group.call(member, request).getMatchIndexes());
     }
 
     /** Exchanges the indexes with all other members that answer, at the same time. */
@@ -67,6 +69,19 @@ final class MatchIndexes {
         group.callOthers(self, other -> exchange(group, other.name()));
     }
 
+    synchronized MatchIndexList toProto() {
+        MatchIndexList.Builder proto = MatchIndexList.newBuilder();
+        indexes.forEach((subject, index) -> {
+            String[] words = subject.split(" ", 2);
+            proto.addEntries(MatchIndexList.Entry.newBuilder()
+                    .setKind(words[0])
+                    .setMember(words[1])
+                    .setIndex(index));
+        });
+        return proto.build();
+    }
+
+    /** The lines of the file. */
     synchronized String print() {
         return indexes.entrySet().stream()
                 .map(each -> each.getKey() + " " + each.getValue() + "\n")
@@ -79,6 +94,10 @@ final class MatchIndexes {
         while (line.find()) {
             advance(line.group(1), Long.parseLong(line.group(2)));
         }
+    }
+
+    void merge(MatchIndexList proto) {
+        proto.getEntriesList().forEach(each -> advance(each.getKind() + " " + each.getMember(), each.getIndex()));
     }
 
     private synchronized void advance(String subject, long index) {

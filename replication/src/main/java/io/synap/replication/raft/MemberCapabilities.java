@@ -57,22 +57,4 @@ public record MemberCapabilities(String version, int levelMax, int level, Map<St
     private static boolean isSimilar(long one, long other) {
         return !isMoreMemory(one, other) && !isMoreMemory(other, one);
     }
-
-    String print() {
-        StringBuilder lines = new StringBuilder("%s %d %d\n".formatted(version, levelMax, level));
-        limits.forEach(
-                (name, value) -> lines.append(name).append(' ').append(value).append('\n'));
-        return lines.toString();
-    }
-
-    static MemberCapabilities parse(String text) {
-        String[] lines = text.split("\n", -1);
-        String[] words = lines[0].split(" ", -1);
-        Map<String, String> limits = new TreeMap<>();
-        for (int i = 1; i < lines.length - 1; i++) {
-            String[] limit = lines[i].split(" ", 2);
-            limits.put(limit[0], limit[1]);
-        }
-        return new MemberCapabilities(words[0], Integer.parseInt(words[1]), Integer.parseInt(words[2]), limits);
-    }
 }

@@ -1,6 +1,8 @@
 package io.synap.replication.raft;
 
 import io.synap.replication.raft.MemberStateMachine.State;
+import io.synap.replication.raft.v1.MembershipProtos.MatchIndexList;
+import io.synap.replication.raft.v1.MembershipProtos.SpareList;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,7 +48,6 @@ final class MembershipMonitor implements Closeable {
             RaftServer server,
             VoterPromotion promotion,
             RoleListener roleListener,
-            MembershipRpcHandler rpcHandler,
             MemberStateMachine membership) {
         this.group = group;
         this.server = server;
@@ -54,7 +55,6 @@ final class MembershipMonitor implements Closeable {
         this.promotion = promotion;
         this.roleListener = roleListener;
         this.membership = membership;
-        rpcHandler.setHandler(this::handleRpc);
     }
 
     /**
@@ -127,21 +127,19 @@ final class MembershipMonitor implements Closeable {
         }
     }
 
-    private String handleRpc(String request) {
-        if (request.startsWith(SpareStatus.REQUEST)) {
-            long now = System.nanoTime();
-            SpareStatus.parse(request.substring(SpareStatus.REQUEST.length()))
-                    .forEach(each -> spares.onHeartbeat(each, now));
-            group.members().forEach(each -> spares.remove(each.name()));
-            return SpareStatus.print(spares.all(now));
-        }
-        if (request.startsWith(MatchIndexes.REQUEST)) {
-            matchIndexes.merge(request);
-            division().ifPresent(this::checkRollback);
-            return matchIndexes.print();
-        }
-        // An RPC of a later version.
-        return "";
+    /** Records the heartbeats of spares, and returns all known spares. */
+    SpareList onHeartbeats(SpareList heartbeats) {
+        long now = System.nanoTime();
+        MembershipRpcCodec.fromProto(heartbeats).forEach(each -> spares.onHeartbeat(each, now));
+        group.members().forEach(each -> spares.remove(each.name()));
+        return MembershipRpcCodec.toProto(spares.all(now));
+    }
+
+    /** Merges the match indexes of another member, and returns the result. */
+    MatchIndexList onMatchIndexes(MatchIndexList received) {
+        matchIndexes.merge(received);
+        division().ifPresent(this::checkRollback);
+        return matchIndexes.toProto();
     }
 
     /** Updates the match indexes. This member stops if it has started before those that know of its rollback. */
@@ -221,7 +219,9 @@ final class MembershipMonitor implements Closeable {
             return;
         }
         if (membership.state() == State.REMOVED) {
-            throw new RaftStateMachine.RemovedException();
+            throw new IOException(
+                    "this server was removed from the cluster; to let it join again, start it with an empty"
+                            + " folder (--data)");
         }
         // Ratis reports a removal only after it has closed, so the first check can come in between.
         if (stopped && wasStopped) {

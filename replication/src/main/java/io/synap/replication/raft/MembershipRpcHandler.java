@@ -1,84 +1,62 @@
 package io.synap.replication.raft;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import io.synap.replication.raft.v1.MembershipProtos.DivergenceReport;
+import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
+import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
+import io.synap.replication.raft.v1.MembershipProtos.TransferRequest;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
-/** Handles membership RPCs and delegates all other calls. Thread-safe. */
-final class MembershipRpcHandler implements RoleListener {
-    /** The prefix of membership requests and responses. */
-    static final String PREFIX = "about members: ";
-
-    private static final ByteBuffer PREFIX_BYTES = StandardCharsets.UTF_8.encode(PREFIX);
-
+/** Dispatches the RPCs that a member receives beside those of Raft. Thread-safe; it does not block. */
+final class MembershipRpcHandler {
     private final RoleListener roleListener;
-    private final MemberStateMachine membership;
-    private volatile UnaryOperator<String> handler = request -> "";
+    private final Function<@Nullable AppliedIndex, MemberStatus> memberStatus;
+    private volatile @Nullable MembershipMonitor monitor;
 
-    MembershipRpcHandler(RoleListener roleListener, MemberStateMachine membership) {
-        this.membership = membership;
+    MembershipRpcHandler(RoleListener roleListener, Function<@Nullable AppliedIndex, MemberStatus> memberStatus) {
         this.roleListener = roleListener;
+        this.memberStatus = memberStatus;
     }
 
-    /** Sets the handler of requests with {@link #PREFIX}. It must not block. */
-    void setHandler(UnaryOperator<String> current) {
-        handler = current;
+    /** Called before the Raft server starts. */
+    void setMonitor(MembershipMonitor current) {
+        monitor = current;
     }
 
-    @Override
-    public CompletableFuture<byte[]> handleRpc(ByteBuffer request) {
-        int length = Math.min(request.remaining(), PREFIX.length());
-        if (!request.slice(request.position(), length).equals(PREFIX_BYTES)) {
-            return roleListener.handleRpc(request);
+    CompletableFuture<ByteString> handle(ByteString request, @Nullable AppliedIndex appliedIndex) {
+        if (request.startsWith(GroupRpcConnection.PREFIX) && !request.startsWith(LegacyRpcCodec.MEMBERSHIP_PREFIX)) {
+            ByteString body = request.substring(GroupRpcConnection.PREFIX.size());
+            return roleListener.handleRpc(body.asReadOnlyByteBuffer()).thenApply(UnsafeByteOperations::unsafeWrap);
         }
-        String text = StandardCharsets.UTF_8.decode(request).toString().substring(length);
-        return CompletableFuture.completedFuture((PREFIX + handler.apply(text)).getBytes(StandardCharsets.UTF_8));
+        return MembershipRpcCodec.serve(request, decoded -> dispatch(decoded, appliedIndex));
     }
 
-    @Override
-    public void onFailure(Throwable reason) {
-        if (reason instanceof RaftStateMachine.RemovedException) {
-            // No failure if a spare has replaced this server; the monitor decides.
-            membership.onRemoved();
-        } else {
-            roleListener.onFailure(reason);
+    private CompletableFuture<MemberResponse> dispatch(MemberRequest request, @Nullable AppliedIndex appliedIndex) {
+        MemberResponse.Builder response = MemberResponse.newBuilder();
+        switch (request.getRpcCase()) {
+            case STATUS -> response.setStatus(MembershipRpcCodec.toProto(memberStatus.apply(appliedIndex)));
+            case TRANSFER -> {
+                TransferRequest transfer = request.getTransfer();
+                return roleListener
+                        .transferLeadership(transfer.getClient(), transfer.getSuccessor())
+                        .thenApply(_ -> MembershipRpcCodec.TRANSFERRED);
+            }
+            case DIVERGENCE -> {
+                DivergenceReport report = request.getDivergence();
+                response.setMatchesLeader(
+                        roleListener.onDivergence(report.getMember(), report.getTerm(), report.getNumber()));
+            }
+            case SPARES -> response.setSpares(Objects.requireNonNull(monitor).onHeartbeats(request.getSpares()));
+            case MATCH_INDEXES ->
+                response.setMatchIndexes(Objects.requireNonNull(monitor).onMatchIndexes(request.getMatchIndexes()));
+            case RPC_NOT_SET -> {
+                // An RPC of a later version gets no result.
+            }
         }
-    }
-
-    @Override
-    public void onLeaderReady(long term) {
-        roleListener.onLeaderReady(term);
-    }
-
-    @Override
-    public void onLeaderChanged(@Nullable String leader) {
-        roleListener.onLeaderChanged(leader);
-    }
-
-    @Override
-    public void onStepDown() {
-        roleListener.onStepDown();
-    }
-
-    @Override
-    public CompletableFuture<Void> transferLeadership(long client, String successor) {
-        return roleListener.transferLeadership(client, successor);
-    }
-
-    @Override
-    public void onFollowerUnreachable(String member) {
-        roleListener.onFollowerUnreachable(member);
-    }
-
-    @Override
-    public void onFullSyncNeeded(String member) {
-        roleListener.onFullSyncNeeded(member);
-    }
-
-    @Override
-    public boolean onDivergence(String member, long term, long number) {
-        return roleListener.onDivergence(member, term, number);
+        return CompletableFuture.completedFuture(response.build());
     }
 }

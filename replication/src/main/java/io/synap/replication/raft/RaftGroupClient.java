@@ -1,5 +1,9 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.raft.v1.MembershipProtos.DivergenceReport;
+import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
+import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
+import io.synap.replication.raft.v1.MembershipProtos.TransferRequest;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
@@ -70,14 +74,6 @@ public final class RaftGroupClient {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroupClient.class);
-    /** The prefix of a leadership transfer request; the client id follows. */
-    static final String TRANSFER = "hand over ";
-
-    /** As {@link #TRANSFER}, with the successor first. A version that does not know it responds with its {@link MemberStatus}. */
-    static final String TRANSFER_TO = "transfer to ";
-
-    /** The prefix of a divergence report; the term, the entry number and the member's name follow. */
-    static final String DIVERGED = "differs ";
 
     private static final long STATUS_MILLIS_MAX = 1_000;
     static final TimeDuration REPLY_TIME_MAX = TimeDuration.valueOf(3, TimeUnit.SECONDS);
@@ -223,7 +219,8 @@ public final class RaftGroupClient {
 
     /** Fetches the status of a member. */
     public MemberStatus fetchStatus(String name) throws IOException {
-        return MemberStatus.parse(call(name, Message.EMPTY, REPLY_TIME_MAX));
+        return MembershipRpcCodec.fromProto(
+                call(name, MembershipRpcCodec.STATUS_REQUEST).getStatus());
     }
 
     /**
@@ -232,13 +229,15 @@ public final class RaftGroupClient {
      * @param client the connection of the client of that member that wants it; 0 for none
      */
     public void transferLeadership(String name, long client) throws IOException {
-        var _ = call(name, Message.valueOf(TRANSFER + client), CHANGE_TIME_MAX);
+        transferLeadership(name, client, "");
     }
 
     /** As {@link #transferLeadership(String, long)}, to one voter. */
     public void transferLeadership(String name, long client, String successor) throws IOException {
-        if (!call(name, Message.valueOf(TRANSFER_TO + successor + " " + client), CHANGE_TIME_MAX)
-                .isEmpty()) {
+        MemberRequest request = MemberRequest.newBuilder()
+                .setTransfer(TransferRequest.newBuilder().setClient(client).setSuccessor(successor))
+                .build();
+        if (!call(name, request).hasTransferred()) {
             throw new IOException("the version of " + name + " cannot choose its successor; drain it without one");
         }
     }
@@ -255,8 +254,10 @@ public final class RaftGroupClient {
      * @return whether that member has compared its data after the entry, and has the leader's
      */
     public boolean reportDivergence(String name, String diverged, long term, long number) throws IOException {
-        Message query = Message.valueOf(DIVERGED + term + " " + number + " " + diverged);
-        return Boolean.parseBoolean(call(name, query, REPLY_TIME_MAX));
+        DivergenceReport.Builder report =
+                DivergenceReport.newBuilder().setMember(diverged).setTerm(term).setNumber(number);
+        return call(name, MemberRequest.newBuilder().setDivergence(report).build())
+                .getMatchesLeader();
     }
 
     /** Opens a connection to a member, for a server of another group. {@link #discover} comes first. */
@@ -272,36 +273,21 @@ public final class RaftGroupClient {
 
     /** The spares that report to a leader. */
     public List<SpareStatus> spares(String leader) throws IOException {
-        return SpareStatus.parse(membershipRpc(leader, SpareStatus.REQUEST));
+        return MembershipRpcCodec.fromProto(
+                call(leader, MembershipRpcCodec.sparesRequest(List.of())).getSpares());
     }
 
-    /** Sends a membership RPC. The response is empty if the member's version does not know it. */
-    String membershipRpc(String name, String query) throws IOException {
-        return call(name, client -> membershipRpc(client, member(name), query));
-    }
-
-    static String membershipRpc(RaftClient client, ClusterMember member, String query) throws IOException {
-        Message request =
-                Message.valueOf(GroupRpcConnection.PREFIX.toStringUtf8() + MembershipRpcHandler.PREFIX + query);
-        // A member that has just started responds too, although it has no commit index yet.
-        String response = send(client, member, request, -1);
-        return response.startsWith(MembershipRpcHandler.PREFIX)
-                ? response.substring(MembershipRpcHandler.PREFIX.length())
-                : "";
-    }
-
-    private String call(String name, Message request, TimeDuration timeout) throws IOException {
-        return call(name, timeout, client -> send(client, member(name), request, 0));
-    }
-
-    /** @param commitIndexMin the member refuses if its commit index is lower */
-    static String send(RaftClient client, ClusterMember member, Message request, long commitIndexMin)
-            throws IOException {
-        RaftClientReply reply = client.io().sendStaleRead(request, commitIndexMin, member.id());
-        if (!reply.isSuccess()) {
-            throw new IOException(member.name() + " refuses: " + reason(reply), reply.getException());
-        }
-        return reply.getMessage().getContent().toStringUtf8();
+    static MemberResponse send(RaftClient client, ClusterMember member, MemberRequest request) throws IOException {
+        // A member that has just started responds to these too, although it has no commit index yet.
+        long commitIndexMin = request.hasSpares() || request.hasMatchIndexes() ? -1 : 0;
+        MembershipRpcCodec.RpcChannel channel = content -> {
+            RaftClientReply reply = client.io().sendStaleRead(Message.valueOf(content), commitIndexMin, member.id());
+            if (!reply.isSuccess()) {
+                throw new IOException(member.name() + " refuses: " + reason(reply), reply.getException());
+            }
+            return reply.getMessage().getContent();
+        };
+        return MembershipRpcCodec.call(channel, request);
     }
 
     private static String reason(RaftClientReply reply) {
@@ -446,6 +432,12 @@ public final class RaftGroupClient {
     @FunctionalInterface
     interface ClientRpc<T> {
         T call(RaftClient client) throws IOException;
+    }
+
+    /** Sends a membership RPC. The response has no result if the member's version does not know it. */
+    MemberResponse call(String name, MemberRequest request) throws IOException {
+        TimeDuration timeout = request.hasTransfer() ? CHANGE_TIME_MAX : REPLY_TIME_MAX;
+        return call(name, timeout, client -> send(client, member(name), request));
     }
 
     private <T> T call(String name, ClientRpc<T> query) throws IOException {

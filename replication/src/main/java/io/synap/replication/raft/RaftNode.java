@@ -125,9 +125,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         State initial = membership.state();
         ClusterMember self = group.member(name);
         ensurePortFree(host, self.port());
-        MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, membership);
-        RaftStateMachine stateMachine =
-                new RaftStateMachine(group, log, data.files(), directory, replayer, rpcHandler, memberStatus);
+        MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, memberStatus);
+        RaftStateMachine stateMachine = new RaftStateMachine(
+                group, log, data.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);
         RaftServer.Builder builder = builder(
                         group, self, host, directory, stateMachine, new RaftTermGuard(log::stepDown))
                 .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
@@ -143,8 +143,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                     initial == State.CATCHING_UP ? List.of() : alone ? List.of(self) : group.initialVoters()));
         }
         RaftServer server = builder.build();
-        MembershipMonitor monitor =
-                new MembershipMonitor(group, server, promotion, roleListener, rpcHandler, membership);
+        MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
+        rpcHandler.setMonitor(monitor);
         RaftNode started = new RaftNode(log, group, stateMachine, server, monitor);
         try {
             if (id != null) {

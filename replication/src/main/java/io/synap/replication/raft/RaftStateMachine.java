@@ -10,7 +10,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -26,7 +25,6 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +61,10 @@ final class RaftStateMachine extends BaseStateMachine {
     private final Path directory;
     private final ReplicatedLog.Replayer replayer;
     private final RoleListener roleListener;
-    private final Function<@Nullable AppliedIndex, MemberStatus> memberStatus;
+    private final MembershipRpcHandler rpcHandler;
+
+    /** A removal is no failure if a spare has replaced this server; {@link MembershipMonitor} decides. */
+    private final Runnable onRemoved;
 
     /** The last applied entry that ends at a record boundary; written by the apply thread. */
     private volatile @Nullable AppliedIndex applied;
@@ -83,7 +84,8 @@ final class RaftStateMachine extends BaseStateMachine {
             Path directory,
             ReplicatedLog.Replayer replayer,
             RoleListener roleListener,
-            Function<@Nullable AppliedIndex, MemberStatus> memberStatus)
+            MembershipRpcHandler rpcHandler,
+            Runnable onRemoved)
             throws IOException {
         this.group = group;
         this.log = log;
@@ -91,7 +93,8 @@ final class RaftStateMachine extends BaseStateMachine {
         this.directory = directory;
         this.replayer = replayer;
         this.roleListener = roleListener;
-        this.memberStatus = memberStatus;
+        this.rpcHandler = rpcHandler;
+        this.onRemoved = onRemoved;
         this.checkpointed = AppliedIndex.read(files, directory);
         this.applied = checkpointed;
         AppliedIndex appliedIndex = checkpointed;
@@ -196,37 +199,12 @@ final class RaftStateMachine extends BaseStateMachine {
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
-    /** Handles the RPCs between members. The default response is the status of this member. */
+    /** Receives the RPCs of other members and shard groups. */
     @Override
     public CompletableFuture<Message> queryStale(Message request, long indexMin) {
-        if (request.getContent().startsWith(GroupRpcConnection.PREFIX)) {
-            return roleListener
-                    .handleRpc(request.getContent()
-                            .substring(GroupRpcConnection.PREFIX.size())
-                            .asReadOnlyByteBuffer())
-                    .thenApply(response -> Message.valueOf(UnsafeByteOperations.unsafeWrap(response)));
-        }
-        String text = request.getContent().toStringUtf8();
-        if (text.startsWith(RaftGroupClient.TRANSFER)) {
-            long client = Long.parseLong(text.substring(RaftGroupClient.TRANSFER.length()));
-            return roleListener.transferLeadership(client, "").thenApply(done -> Message.EMPTY);
-        }
-        if (text.startsWith(RaftGroupClient.TRANSFER_TO)) {
-            String[] words =
-                    text.substring(RaftGroupClient.TRANSFER_TO.length()).split(" ", 2);
-            return roleListener
-                    .transferLeadership(Long.parseLong(words[1]), words[0])
-                    .thenApply(done -> Message.EMPTY);
-        }
-        if (text.startsWith(RaftGroupClient.DIVERGED)) {
-            String[] words = text.substring(RaftGroupClient.DIVERGED.length()).split(" ", 3);
-            boolean matches = roleListener.onDivergence(words[2], Long.parseLong(words[0]), Long.parseLong(words[1]));
-            return CompletableFuture.completedFuture(Message.valueOf(String.valueOf(matches)));
-        }
         // A member that copied the bootstrap index would bootstrap the cluster itself.
         AppliedIndex appliedIndex = AppliedIndex.BOOTSTRAP.equals(applied) ? null : applied;
-        return CompletableFuture.completedFuture(
-                Message.valueOf(memberStatus.apply(appliedIndex).print()));
+        return rpcHandler.handle(request.getContent(), appliedIndex).thenApply(Message::valueOf);
     }
 
     private static RuntimeException asUnchecked(Throwable failed) {
@@ -260,21 +238,11 @@ final class RaftStateMachine extends BaseStateMachine {
         group.setMembers(ProtoUtils.toRaftPeers(members.getPeersList()));
     }
 
-    /** The others do not count this server as a member any more. */
-    static final class RemovedException extends IOException {
-        private static final long serialVersionUID = 1;
-
-        RemovedException() {
-            super("this server was removed from the cluster; to let it join again, start it with an empty folder"
-                    + " (--data)");
-        }
-    }
-
     /** Called when the others do not count this server as a member any more. */
     @Override
     public void notifyServerShutdown(RoleInfoProto role, boolean allServer) {
         if (!allServer) {
-            roleListener.onFailure(new RemovedException());
+            onRemoved.run();
         }
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.history.SequenceVector;
+import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import io.synap.replication.replica.ClientPorts;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -29,9 +30,11 @@ final class MemberStatusTest {
                 hasPlace ? new AppliedIndex(7, 8, 9, 10, SequenceVector.ZERO) : null,
                 SequenceVector.ZERO,
                 capabilities);
-        String text = memberStatus.print();
-        assertThat(MemberStatus.parse(text)).isEqualTo(memberStatus);
-        assertThat(MemberStatus.parse(text.replaceFirst("\n", " added\n").replace(" 4 3\n", " 4 3 added\n")))
+        String text = LegacyRpcCodec.printResponse(MemberResponse.newBuilder()
+                .setStatus(MembershipRpcCodec.toProto(memberStatus))
+                .build());
+        assertThat(parse(text)).isEqualTo(memberStatus);
+        assertThat(parse(text.replaceFirst("\n", " added\n").replace(" 4 3\n", " 4 3 added\n")))
                 .isEqualTo(memberStatus);
     }
 
@@ -57,5 +60,10 @@ final class MemberStatusTest {
                 .doesNotThrowAnyException();
         assertThatThrownBy(() -> capabilities.ensureCompatible(new MemberCapabilities("2", 5, 5, Map.of())))
                 .hasMessageContaining("install the version of the other members, 2");
+    }
+
+    private static MemberStatus parse(String text) {
+        return MembershipRpcCodec.fromProto(LegacyRpcCodec.parseResponse(MembershipRpcCodec.STATUS_REQUEST, text)
+                .getStatus());
     }
 }

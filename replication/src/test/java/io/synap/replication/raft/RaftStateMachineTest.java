@@ -59,7 +59,9 @@ final class RaftStateMachineTest {
                 var _ = log.appendReplayed(record);
             },
             new RecordingRoleListener(),
-            appliedIndex -> SimulatedMember.memberStatus(appliedIndex, log));
+            new MembershipRpcHandler(
+                    new NoOpRoleListener(), appliedIndex -> SimulatedMember.memberStatus(appliedIndex, log)),
+            () -> {});
 
     private long sequence;
     private long index;

@@ -142,7 +142,8 @@ final class SimulatedMember {
                 DIRECTORY,
                 this::replay,
                 new NoOpRoleListener(),
-                appliedIndex -> memberStatus(appliedIndex, agreed));
+                new MembershipRpcHandler(new NoOpRoleListener(), appliedIndex -> memberStatus(appliedIndex, agreed)),
+                () -> {});
         AppliedIndex appliedIndex = AppliedIndex.read(files, DIRECTORY);
         applied = appliedIndex == null ? 0 : Math.toIntExact(appliedIndex.index());
         committed = applied;

@@ -26,8 +26,10 @@ final class SpareRegistryTest {
     @Test
     void anotherServerReadsThem() {
         List<SpareStatus> two = List.of(spare("a@host:1"), spare("b@[::1]:2"));
-        assertThat(SpareStatus.parse(SpareStatus.print(two))).isEqualTo(two);
-        assertThat(SpareStatus.parse(SpareStatus.print(List.of()))).isEmpty();
+        assertThat(MembershipRpcCodec.fromProto(MembershipRpcCodec.toProto(two)))
+                .isEqualTo(two);
+        assertThat(MembershipRpcCodec.fromProto(MembershipRpcCodec.toProto(List.of())))
+                .isEmpty();
     }
 
     @Test

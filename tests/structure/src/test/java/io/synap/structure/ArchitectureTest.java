@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 final class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .withImportOption(location -> !location.contains("/raft/v1/")) // generated
             .importPackages("io.synap");
 
     /** WebSockets, server-sent events and MCP are opened over HTTP, so they know it; it does not know them. */

@@ -1,0 +1,200 @@
+package io.synap.replication.raft;
+
+import io.synap.replication.clock.ClusterTime;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.raft.v1.MembershipProtos.DivergenceReport;
+import io.synap.replication.raft.v1.MembershipProtos.MatchIndexList;
+import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
+import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
+import io.synap.replication.raft.v1.MembershipProtos.SpareList;
+import io.synap.replication.raft.v1.MembershipProtos.TransferRequest;
+import io.synap.replication.replica.ClientPorts;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** The text encoding of membership RPCs, for a rolling upgrade from a version without protobuf. Stateless. It gets no further RPC or field. */
+final class LegacyRpcCodec {
+    private static final String TRANSFER = "hand over ";
+    private static final String TRANSFER_TO = "transfer to ";
+    private static final String DIVERGENCE = "differs ";
+    private static final String MEMBERSHIP_RESPONSE = "about members: ";
+    private static final String MEMBERSHIP_REQUEST = "group " + MEMBERSHIP_RESPONSE;
+    private static final String SPARES = MEMBERSHIP_REQUEST + "spares\n";
+    private static final String MATCH_INDEXES = MEMBERSHIP_REQUEST + "roll\n";
+    private static final String SPARE_SEPARATOR = "\f";
+
+    /** These requests begin like those of a {@link GroupRpcConnection}. */
+    static final ByteString MEMBERSHIP_PREFIX = ByteString.copyFromUtf8(MEMBERSHIP_REQUEST);
+
+    private LegacyRpcCodec() {}
+
+    static String printRequest(MemberRequest request) {
+        return switch (request.getRpcCase()) {
+            case STATUS -> "";
+            case TRANSFER -> {
+                String successor = request.getTransfer().getSuccessor();
+                yield (successor.isEmpty() ? TRANSFER : TRANSFER_TO + successor + " ")
+                        + request.getTransfer().getClient();
+            }
+            case DIVERGENCE -> {
+                DivergenceReport report = request.getDivergence();
+                yield DIVERGENCE + report.getTerm() + " " + report.getNumber() + " " + report.getMember();
+            }
+            case SPARES -> SPARES + printSpares(request.getSpares());
+            case MATCH_INDEXES -> MATCH_INDEXES + printMatchIndexes(request.getMatchIndexes());
+            case RPC_NOT_SET -> MEMBERSHIP_REQUEST;
+        };
+    }
+
+    static MemberRequest parseRequest(String text) {
+        MemberRequest.Builder request = MemberRequest.newBuilder();
+        if (text.startsWith(TRANSFER)) {
+            request.setTransfer(
+                    TransferRequest.newBuilder().setClient(Long.parseLong(text.substring(TRANSFER.length()))));
+        } else if (text.startsWith(TRANSFER_TO)) {
+            String[] words = text.substring(TRANSFER_TO.length()).split(" ", 2);
+            request.setTransfer(
+                    TransferRequest.newBuilder().setSuccessor(words[0]).setClient(Long.parseLong(words[1])));
+        } else if (text.startsWith(DIVERGENCE)) {
+            String[] words = text.substring(DIVERGENCE.length()).split(" ", 3);
+            request.setDivergence(DivergenceReport.newBuilder()
+                    .setTerm(Long.parseLong(words[0]))
+                    .setNumber(Long.parseLong(words[1]))
+                    .setMember(words[2]));
+        } else if (text.startsWith(SPARES)) {
+            request.setSpares(parseSpares(text.substring(SPARES.length())));
+        } else if (text.startsWith(MATCH_INDEXES)) {
+            request.setMatchIndexes(parseMatchIndexes(text.substring(MATCH_INDEXES.length())));
+        } else if (!text.startsWith(MEMBERSHIP_REQUEST)) {
+            return MembershipRpcCodec.STATUS_REQUEST;
+        }
+        return request.build();
+    }
+
+    static String printResponse(MemberResponse response) {
+        return switch (response.getResultCase()) {
+            case STATUS -> printStatus(MembershipRpcCodec.fromProto(response.getStatus()));
+            case TRANSFERRED -> "";
+            case MATCHES_LEADER -> String.valueOf(response.getMatchesLeader());
+            case SPARES -> MEMBERSHIP_RESPONSE + printSpares(response.getSpares());
+            case MATCH_INDEXES -> MEMBERSHIP_RESPONSE + printMatchIndexes(response.getMatchIndexes());
+            case RESULT_NOT_SET -> MEMBERSHIP_RESPONSE;
+        };
+    }
+
+    static MemberResponse parseResponse(MemberRequest request, String text) {
+        MemberResponse.Builder response = MemberResponse.newBuilder();
+        String body = text.startsWith(MEMBERSHIP_RESPONSE) ? text.substring(MEMBERSHIP_RESPONSE.length()) : "";
+        return switch (request.getRpcCase()) {
+            case STATUS ->
+                response.setStatus(MembershipRpcCodec.toProto(parseStatus(text)))
+                        .build();
+            // A version that cannot choose its successor responds with its status.
+            case TRANSFER -> text.isEmpty() ? MembershipRpcCodec.TRANSFERRED : response.build();
+            case DIVERGENCE ->
+                response.setMatchesLeader(Boolean.parseBoolean(text)).build();
+            case SPARES -> response.setSpares(parseSpares(body)).build();
+            case MATCH_INDEXES ->
+                response.setMatchIndexes(parseMatchIndexes(body)).build();
+            case RPC_NOT_SET -> response.build();
+        };
+    }
+
+    private static String printStatus(MemberStatus status) {
+        AppliedIndex appliedIndex = status.appliedIndex();
+        return "%d %d %s %d %s %d %d %d %b %b\n%s\n%s"
+                .formatted(
+                        status.clients().http(),
+                        status.clients().resp(),
+                        status.token(),
+                        status.replicationPort(),
+                        status.sequences(),
+                        status.time().stateMillis(),
+                        status.time().wallAheadMillis(),
+                        status.time().shownAheadMillis(),
+                        status.time().estimated(),
+                        status.requiresToken(),
+                        appliedIndex == null ? "" : appliedIndex.print(),
+                        printCapabilities(status.capabilities()));
+    }
+
+    /** @throws IllegalArgumentException if the text is none of {@link #printStatus} */
+    private static MemberStatus parseStatus(String text) {
+        String[] parts = text.split("\n\n", 2);
+        String[] lines = parts[0].split("\n", 2);
+        String[] words = lines[0].split(" ", -1);
+        if (parts.length != 2 || words.length < 8) {
+            throw new IllegalArgumentException("another member answers with " + text);
+        }
+        return new MemberStatus(
+                new ClientPorts(Integer.parseInt(words[0]), Integer.parseInt(words[1])),
+                words[2],
+                Integer.parseInt(words[3]),
+                words.length > 9 && Boolean.parseBoolean(words[9]),
+                new ClusterTime(
+                        Long.parseLong(words[5]),
+                        Long.parseLong(words[6]),
+                        Long.parseLong(words[7]),
+                        words.length > 8 && Boolean.parseBoolean(words[8])),
+                lines.length == 1 ? null : AppliedIndex.parse(lines[1]),
+                SequenceVector.parse(words[4]),
+                parseCapabilities(parts[1]));
+    }
+
+    private static String printCapabilities(MemberCapabilities member) {
+        StringBuilder lines =
+                new StringBuilder("%s %d %d\n".formatted(member.version(), member.levelMax(), member.level()));
+        member.limits().forEach((name, value) -> lines.append(name + " " + value + "\n"));
+        return lines.toString();
+    }
+
+    private static MemberCapabilities parseCapabilities(String text) {
+        String[] lines = text.split("\n", -1);
+        String[] words = lines[0].split(" ", -1);
+        Map<String, String> limits = new TreeMap<>();
+        for (int i = 1; i < lines.length - 1; i++) {
+            String[] limit = lines[i].split(" ", 2);
+            limits.put(limit[0], limit[1]);
+        }
+        return new MemberCapabilities(words[0], Integer.parseInt(words[1]), Integer.parseInt(words[2]), limits);
+    }
+
+    private static String printSpares(SpareList spares) {
+        return MembershipRpcCodec.fromProto(spares).stream()
+                .map(each -> each.member() + " " + each.reachable() + " " + each.lag() + "\n"
+                        + printCapabilities(each.capabilities()))
+                .collect(Collectors.joining(SPARE_SEPARATOR));
+    }
+
+    private static SpareList parseSpares(String text) {
+        return MembershipRpcCodec.toProto(Stream.of(text.split(SPARE_SEPARATOR, -1))
+                .filter(each -> !each.isEmpty())
+                .map(LegacyRpcCodec::parseSpare)
+                .toList());
+    }
+
+    private static SpareStatus parseSpare(String text) {
+        String[] parts = text.split("\n", 2);
+        String[] words = parts[0].split(" ", -1);
+        return new SpareStatus(
+                ClusterMember.parse(words[0]),
+                Boolean.parseBoolean(words[1]),
+                Long.parseLong(words[2]),
+                parseCapabilities(parts[1]));
+    }
+
+    private static String printMatchIndexes(MatchIndexList proto) {
+        MatchIndexes indexes = new MatchIndexes();
+        indexes.merge(proto);
+        return indexes.print();
+    }
+
+    private static MatchIndexList parseMatchIndexes(String text) {
+        MatchIndexes indexes = new MatchIndexes();
+        indexes.merge(text);
+        return indexes.toProto();
+    }
+}

@@ -1,0 +1,181 @@
+package io.synap.replication.raft;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.synap.replication.clock.ClusterTime;
+import io.synap.replication.history.SequenceVector;
+import io.synap.replication.raft.v1.MembershipProtos.AppliedIndexProto;
+import io.synap.replication.raft.v1.MembershipProtos.ClusterTimeProto;
+import io.synap.replication.raft.v1.MembershipProtos.Empty;
+import io.synap.replication.raft.v1.MembershipProtos.MemberCapabilitiesProto;
+import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
+import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
+import io.synap.replication.raft.v1.MembershipProtos.MemberStatusProto;
+import io.synap.replication.raft.v1.MembershipProtos.SpareList;
+import io.synap.replication.raft.v1.MembershipProtos.SpareStatusProto;
+import io.synap.replication.replica.ClientPorts;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/** Frames the messages of {@code membership.proto}, and converts them from and to records. Stateless. */
+final class MembershipRpcCodec {
+    /** Sends one request to a member, and waits for its response. */
+    @FunctionalInterface
+    interface RpcChannel {
+        ByteString send(ByteString request) throws IOException;
+    }
+
+    static final MemberRequest STATUS_REQUEST =
+            MemberRequest.newBuilder().setStatus(Empty.getDefaultInstance()).build();
+    static final MemberResponse TRANSFERRED = MemberResponse.newBuilder()
+            .setTransferred(Empty.getDefaultInstance())
+            .build();
+
+    /** Precedes each protobuf message. No message of {@link LegacyRpcCodec} begins with it. */
+    private static final ByteString MARKER = ByteString.copyFrom(new byte[1]);
+
+    private MembershipRpcCodec() {}
+
+    /** Calls a member. A version without protobuf executes nothing and responds with its status, so the request is repeated as text. */
+    static MemberResponse call(RpcChannel channel, MemberRequest request) throws IOException {
+        ByteString response = channel.send(encode(request));
+        if (isProtobuf(response)) {
+            return MemberResponse.parseFrom(body(response));
+        }
+        if (!request.hasStatus()) {
+            response = channel.send(ByteString.copyFromUtf8(LegacyRpcCodec.printRequest(request)));
+        }
+        return LegacyRpcCodec.parseResponse(request, response.toStringUtf8());
+    }
+
+    /** Serves a request, and responds in its encoding. */
+    static CompletableFuture<ByteString> serve(
+            ByteString request, Function<MemberRequest, CompletableFuture<MemberResponse>> handler) {
+        if (!isProtobuf(request)) {
+            return handler.apply(LegacyRpcCodec.parseRequest(request.toStringUtf8()))
+                    .thenApply(response -> ByteString.copyFromUtf8(LegacyRpcCodec.printResponse(response)));
+        }
+        try {
+            return handler.apply(MemberRequest.parseFrom(body(request))).thenApply(MembershipRpcCodec::encode);
+        } catch (InvalidProtocolBufferException malformed) {
+            return CompletableFuture.failedFuture(malformed);
+        }
+    }
+
+    private static boolean isProtobuf(ByteString message) {
+        return message.startsWith(MARKER);
+    }
+
+    private static ByteString encode(MessageLite message) {
+        return MARKER.concat(ByteString.copyFrom(message.toByteArray()));
+    }
+
+    private static byte[] body(ByteString message) {
+        return message.substring(MARKER.size()).toByteArray();
+    }
+
+    static MemberRequest sparesRequest(List<SpareStatus> heartbeats) {
+        return MemberRequest.newBuilder().setSpares(toProto(heartbeats)).build();
+    }
+
+    static MemberStatusProto toProto(MemberStatus status) {
+        ClusterTime time = status.time();
+        MemberStatusProto.Builder proto = MemberStatusProto.newBuilder()
+                .setHttpPort(status.clients().http())
+                .setRespPort(status.clients().resp())
+                .setToken(status.token())
+                .setReplicationPort(status.replicationPort())
+                .setRequiresToken(status.requiresToken())
+                .setTime(ClusterTimeProto.newBuilder()
+                        .setStateMillis(time.stateMillis())
+                        .setWallAheadMillis(time.wallAheadMillis())
+                        .setShownAheadMillis(time.shownAheadMillis())
+                        .setEstimated(time.estimated()))
+                .addAllSequences(toProto(status.sequences()))
+                .setCapabilities(toProto(status.capabilities()));
+        AppliedIndex applied = status.appliedIndex();
+        if (applied != null) {
+            proto.setAppliedIndex(AppliedIndexProto.newBuilder()
+                    .setTerm(applied.term())
+                    .setIndex(applied.index())
+                    .setExecutedTerm(applied.executedTerm())
+                    .setNumber(applied.number())
+                    .addAllSequences(toProto(applied.sequences())));
+        }
+        return proto.build();
+    }
+
+    static SpareList toProto(List<SpareStatus> spares) {
+        SpareList.Builder proto = SpareList.newBuilder();
+        for (SpareStatus each : spares) {
+            proto.addSpares(SpareStatusProto.newBuilder()
+                    .setName(each.member().name())
+                    .setAddress(each.member().address())
+                    .setReachable(each.reachable())
+                    .setLag(each.lag())
+                    .setCapabilities(toProto(each.capabilities())));
+        }
+        return proto.build();
+    }
+
+    private static MemberCapabilitiesProto toProto(MemberCapabilities capabilities) {
+        return MemberCapabilitiesProto.newBuilder()
+                .setVersion(capabilities.version())
+                .setLevelMax(capabilities.levelMax())
+                .setLevel(capabilities.level())
+                .putAllLimits(capabilities.limits())
+                .build();
+    }
+
+    private static List<Long> toProto(@Nullable SequenceVector sequences) {
+        return sequences == null
+                ? List.of()
+                : Arrays.stream(sequences.toArray()).boxed().toList();
+    }
+
+    static MemberStatus fromProto(MemberStatusProto status) {
+        ClusterTimeProto time = status.getTime();
+        return new MemberStatus(
+                new ClientPorts(status.getHttpPort(), status.getRespPort()),
+                status.getToken(),
+                status.getReplicationPort(),
+                status.getRequiresToken(),
+                new ClusterTime(
+                        time.getStateMillis(),
+                        time.getWallAheadMillis(),
+                        time.getShownAheadMillis(),
+                        time.getEstimated()),
+                status.hasAppliedIndex() ? fromProto(status.getAppliedIndex()) : null,
+                fromProto(status.getSequencesList()),
+                fromProto(status.getCapabilities()));
+    }
+
+    static List<SpareStatus> fromProto(SpareList spares) {
+        return spares.getSparesList().stream()
+                .map(each -> new SpareStatus(
+                        new ClusterMember(each.getName(), each.getAddress()),
+                        each.getReachable(),
+                        each.getLag(),
+                        fromProto(each.getCapabilities())))
+                .toList();
+    }
+
+    private static AppliedIndex fromProto(AppliedIndexProto proto) {
+        SequenceVector sequences = proto.getSequencesCount() == 0 ? null : fromProto(proto.getSequencesList());
+        return new AppliedIndex(
+                proto.getTerm(), proto.getIndex(), proto.getExecutedTerm(), proto.getNumber(), sequences);
+    }
+
+    private static MemberCapabilities fromProto(MemberCapabilitiesProto proto) {
+        return new MemberCapabilities(proto.getVersion(), proto.getLevelMax(), proto.getLevel(), proto.getLimitsMap());
+    }
+
+    private static SequenceVector fromProto(List<Long> sequences) {
+        return SequenceVector.of(sequences.stream().mapToLong(Long::longValue).toArray());
+    }
+}
