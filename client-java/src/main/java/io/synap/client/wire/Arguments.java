@@ -1,5 +1,7 @@
 package io.synap.client.wire;
 
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Map;
@@ -130,14 +132,14 @@ public final class Arguments {
     /** The same entries as elements of {@code Members}, whose field has a different number. */
     private byte[] members() {
         WireWriter target = new WireWriter(out.size() + 16);
-        WireReader in = new WireReader(out.array(), 0, out.size());
+        ProtobufReader in = new ProtobufReader(out.array(), 0, out.size(), Frames.POLICY);
         while (in.hasMore()) {
             int unused = in.tag();
             assert unused == ProtobufTags.REQUEST_PAYLOAD;
             int length = in.length();
             target.head(ProtobufTags.ELEMENT, length);
             target.raw(out.array(), in.position(), length);
-            in.jump(length);
+            in.advance(length);
         }
         return target.toArray();
     }

@@ -1,6 +1,8 @@
 package io.synap.client.wire;
 
 import io.synap.client.error.SynapClientException;
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
 
 /** Writes the client's frames and reads the server's. Stateless. */
@@ -13,6 +15,8 @@ public final class Frames {
 
         void event(WireEvent event);
     }
+
+    static final ProtobufReader.Policy POLICY = new ProtobufReader.Policy(false, BadFrameException::new);
 
     private static final byte[] NONE = {};
     private static final byte[] FSYNC = {'f', 's', 'y', 'n', 'c'};
@@ -100,14 +104,9 @@ public final class Frames {
      * @throws BadFrameException if it is invalid
      */
     public static void read(byte[] bytes, int from, int to, Receiver receiver) {
-        WireReader in = new WireReader(bytes, from, to);
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag == ProtobufTags.FRAME_MESSAGE) {
-                message(in.enter(), receiver);
-            } else {
-                in.skip(tag);
-            }
+        ProtobufReader in = new ProtobufReader(bytes, from, to, POLICY);
+        while (in.find(ProtobufTags.FRAME_MESSAGE)) {
+            message(in.message(), receiver);
         }
     }
 
@@ -117,33 +116,26 @@ public final class Frames {
      * @throws BadFrameException if it is invalid
      */
     public static WireValue payload(byte[] bytes, int length) {
-        WireReader in = new WireReader(bytes, 0, length);
+        ProtobufReader in = new ProtobufReader(bytes, 0, length, POLICY);
         WireValue payload = WireValue.NULL;
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag == ProtobufTags.ANSWER_PAYLOAD) {
-                payload = in.value();
-            } else {
-                in.skip(tag);
-            }
+        while (in.find(ProtobufTags.ANSWER_PAYLOAD)) {
+            payload = WireValue.read(in);
         }
         return payload;
     }
 
-    private static void message(WireReader in, Receiver receiver) {
+    private static void message(ProtobufReader in, Receiver receiver) {
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == ProtobufTags.MESSAGE_ANSWER) {
-                answer(in.enter(), receiver);
-            } else if (tag == ProtobufTags.MESSAGE_EVENT) {
-                receiver.event(WireEvent.read(in.enter()));
-            } else {
-                in.skip(tag);
+            switch (tag) {
+                case ProtobufTags.MESSAGE_ANSWER -> answer(in.message(), receiver);
+                case ProtobufTags.MESSAGE_EVENT -> receiver.event(WireEvent.read(in.message()));
+                default -> in.skip(tag);
             }
         }
     }
 
-    private static void answer(WireReader in, Receiver receiver) {
+    private static void answer(ProtobufReader in, Receiver receiver) {
         long id = 0;
         boolean success = false;
         WireValue payload = WireValue.NULL;
@@ -154,7 +146,7 @@ public final class Frames {
             switch (tag) {
                 case ProtobufTags.ANSWER_ID -> id = in.varint();
                 case ProtobufTags.ANSWER_SUCCESS -> success = in.varint() != 0;
-                case ProtobufTags.ANSWER_PAYLOAD -> payload = in.value();
+                case ProtobufTags.ANSWER_PAYLOAD -> payload = WireValue.read(in);
                 case ProtobufTags.ANSWER_CODE -> code = in.text();
                 case ProtobufTags.ANSWER_ERROR -> error = in.text();
                 default -> in.skip(tag);

@@ -1,5 +1,7 @@
 package io.synap.client.wire;
 
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 import java.util.Map;
 import java.util.Optional;
 
@@ -23,18 +25,18 @@ public record WireEvent(String subscription, String type, Optional<String> curso
      * @throws BadFrameException if it is invalid
      */
     public static WireEvent read(String subscription, byte[] event) {
-        return read(subscription, new WireReader(event, 0, event.length));
+        return read(subscription, new ProtobufReader(event, 0, event.length, Frames.POLICY));
     }
 
-    static WireEvent read(WireReader in) {
+    static WireEvent read(ProtobufReader in) {
         return read("", in);
     }
 
-    private static WireEvent read(String otherwise, WireReader in) {
+    private static WireEvent read(String otherwise, ProtobufReader in) {
         String subscription = otherwise;
         String type = "";
         Optional<String> cursor = Optional.empty();
-        WireReader all = in.copy();
+        ProtobufReader all = in.copy();
         while (in.hasMore()) {
             int tag = in.tag();
             switch (tag) {

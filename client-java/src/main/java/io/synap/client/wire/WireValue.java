@@ -1,5 +1,7 @@
 package io.synap.client.wire;
 
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,6 +27,13 @@ public final class WireValue {
         this.to = to;
     }
 
+    /** Takes the next field of a reader, without decoding it. */
+    static WireValue read(ProtobufReader in) {
+        int length = in.length();
+        in.advance(length);
+        return new WireValue(in.array(), in.position() - length, in.position());
+    }
+
     public boolean isNull() {
         return from == to;
     }
@@ -34,7 +43,7 @@ public final class WireValue {
         if (from == to) {
             return null;
         }
-        WireReader in = new WireReader(frame, from, to);
+        ProtobufReader in = new ProtobufReader(frame, from, to, Frames.POLICY);
         int tag = in.tag();
         if (tag == ProtobufTags.TEXT || tag == ProtobufTags.OCTETS || tag == ProtobufTags.JSON) {
             return in.octets();
@@ -44,14 +53,9 @@ public final class WireValue {
 
     /** A member of an object; {@link #NULL} if there is no such member. */
     public WireValue get(String name) {
-        WireReader in = inside(ProtobufTags.OBJECT, "object");
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag != ProtobufTags.ELEMENT) {
-                in.skip(tag);
-                continue;
-            }
-            WireReader member = in.enter();
+        ProtobufReader in = inside(ProtobufTags.OBJECT, "object");
+        while (in.find(ProtobufTags.ELEMENT)) {
+            ProtobufReader member = in.message();
             boolean sought = name.isEmpty();
             WireValue value = NULL;
             while (member.hasMore()) {
@@ -59,7 +63,7 @@ public final class WireValue {
                 if (part == ProtobufTags.NAME) {
                     sought = member.text().equals(name);
                 } else if (part == ProtobufTags.VALUE) {
-                    value = member.value();
+                    value = read(member);
                 } else {
                     member.skip(part);
                 }
@@ -74,32 +78,27 @@ public final class WireValue {
     /** The elements of a list. */
     public List<WireValue> elements() {
         List<WireValue> elements = new ArrayList<>();
-        WireReader in = inside(ProtobufTags.LIST, "list");
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag == ProtobufTags.ELEMENT) {
-                elements.add(in.value());
-            } else {
-                in.skip(tag);
-            }
+        ProtobufReader in = inside(ProtobufTags.LIST, "list");
+        while (in.find(ProtobufTags.ELEMENT)) {
+            elements.add(read(in));
         }
         return elements;
     }
 
-    private WireReader inside(int kind, String name) {
-        WireReader in = new WireReader(frame, from, to);
+    private ProtobufReader inside(int kind, String name) {
+        ProtobufReader in = new ProtobufReader(frame, from, to, Frames.POLICY);
         if (in.hasMore() && in.tag() == kind) {
-            return in.enter();
+            return in.message();
         }
         throw new BadFrameException("a value is not of type " + name);
     }
 
     /** A copy that stays valid. */
     public Value tree() {
-        return tree(new WireReader(frame, from, to));
+        return tree(new ProtobufReader(frame, from, to, Frames.POLICY));
     }
 
-    private static Value tree(WireReader in) {
+    private static Value tree(ProtobufReader in) {
         Value value = Value.nothing();
         while (in.hasMore()) {
             int tag = in.tag();
@@ -109,8 +108,8 @@ public final class WireValue {
                 case ProtobufTags.FRACTION -> value = new Value.Fraction(in.fraction());
                 case ProtobufTags.TEXT -> value = new Value.Text(in.text());
                 case ProtobufTags.OCTETS -> value = new Value.Octets(in.octets());
-                case ProtobufTags.OBJECT -> value = new Value.Structure(members(in.enter(), ProtobufTags.ELEMENT));
-                case ProtobufTags.LIST -> value = list(in.enter());
+                case ProtobufTags.OBJECT -> value = new Value.Structure(members(in.message(), ProtobufTags.ELEMENT));
+                case ProtobufTags.LIST -> value = list(in.message());
                 case ProtobufTags.JSON -> value = new Value.Json(new String(in.octets(), StandardCharsets.UTF_8));
                 default -> in.skip(tag);
             }
@@ -118,36 +117,26 @@ public final class WireValue {
         return value;
     }
 
-    private static Value list(WireReader in) {
+    private static Value list(ProtobufReader in) {
         List<Value> elements = new ArrayList<>();
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag == ProtobufTags.ELEMENT) {
-                elements.add(tree(in.enter()));
-            } else {
-                in.skip(tag);
-            }
+        while (in.find(ProtobufTags.ELEMENT)) {
+            elements.add(tree(in.message()));
         }
         return new Value.Sequence(List.copyOf(elements));
     }
 
-    static Map<String, Value> members(WireReader in, int elementTag) {
+    static Map<String, Value> members(ProtobufReader in, int elementTag) {
         SmallArrayMap few = new SmallArrayMap();
         Map<String, Value> many = Map.of();
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag != elementTag) {
-                in.skip(tag);
-                continue;
-            }
-            WireReader member = in.enter();
+        while (in.find(elementTag)) {
+            ProtobufReader member = in.message();
             String name = "";
             Value value = Value.nothing();
             while (member.hasMore()) {
                 int part = member.tag();
                 switch (part) {
                     case ProtobufTags.NAME -> name = member.name();
-                    case ProtobufTags.VALUE -> value = tree(member.enter());
+                    case ProtobufTags.VALUE -> value = tree(member.message());
                     default -> member.skip(part);
                 }
             }

@@ -17,6 +17,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.JsonErrorMessages;
 import io.synap.protocol.text.NotTextException;
+import io.synap.protocol.text.StrictUtf8;
 import io.synap.protocol.text.TextEncoding;
 import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.ByteArrayInputStream;
@@ -76,7 +77,8 @@ public final class BoundedJsonParser {
         }
         try {
             // From bytes the parser would guess the encoding, and replace invalid characters.
-            JsonNode node = large ? MAPPER.readTree(decoded(body)) : MAPPER.readTree(Utf8.decode(body, 0, body.length));
+            JsonNode node =
+                    large ? MAPPER.readTree(decoded(body)) : MAPPER.readTree(StrictUtf8.decode(body, 0, body.length));
             if (node == null || node.isMissingNode()) {
                 throw malformed("the body is empty; JSON was expected");
             }
@@ -100,7 +102,7 @@ public final class BoundedJsonParser {
 
     /** Whether the bytes are exactly one JSON document. */
     public static boolean isDocument(byte[] text) {
-        try (JsonParser parser = FACTORY.createParser(Utf8.decode(text, 0, text.length))) {
+        try (JsonParser parser = FACTORY.createParser(StrictUtf8.decode(text, 0, text.length))) {
             JsonToken first = parser.nextToken();
             if (first == null) {
                 return false;

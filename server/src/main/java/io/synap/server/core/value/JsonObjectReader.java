@@ -7,6 +7,7 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.StrictUtf8;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -246,7 +247,7 @@ public final class JsonObjectReader implements RequestParameters {
         if (value instanceof BinaryNode bytes) {
             try {
                 byte[] encoded = bytes.binaryValue();
-                return Utf8.decode(encoded, 0, encoded.length);
+                return StrictUtf8.decode(encoded, 0, encoded.length);
             } catch (CharacterCodingException wrong) {
                 throw invalid(otherwise);
             }

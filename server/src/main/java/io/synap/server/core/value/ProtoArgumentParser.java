@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -16,12 +18,10 @@ final class ProtoArgumentParser {
     private static final int DEPTH_MAX = 64;
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    private final ProtoReader in;
-    private final DecodedStringCache cache;
+    private final ProtobufReader in;
 
-    ProtoArgumentParser(ProtoReader in, DecodedStringCache cache) {
+    ProtoArgumentParser(ProtobufReader in) {
         this.in = in;
-        this.cache = cache;
     }
 
     /**
@@ -31,13 +31,8 @@ final class ProtoArgumentParser {
      */
     ObjectNode payload() {
         ObjectNode payload = NODES.objectNode();
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag == ProtoTags.REQUEST_PAYLOAD) {
-                entry(payload, 1);
-            } else {
-                in.skip(tag);
-            }
+        while (in.find(ProtobufTags.REQUEST_PAYLOAD)) {
+            entry(payload, 1);
         }
         return payload;
     }
@@ -49,17 +44,15 @@ final class ProtoArgumentParser {
         JsonNode value = NODES.nullNode();
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == ProtoTags.NAME) {
-                name = in.text(cache);
-            } else if (tag == ProtoTags.VALUE) {
-                value = value(depth);
-            } else {
-                in.skip(tag);
+            switch (tag) {
+                case ProtobufTags.NAME -> name = in.name();
+                case ProtobufTags.VALUE -> value = value(depth);
+                default -> in.skip(tag);
             }
         }
         in.leave(outer);
         if (object.replace(name, value) != null) {
-            throw ProtoReader.malformed("a name comes twice in an object");
+            throw ProtoFrame.malformed("a name comes twice in an object");
         }
     }
 
@@ -68,24 +61,17 @@ final class ProtoArgumentParser {
         JsonNode value = NODES.nullNode();
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == ProtoTags.TEXT) {
-                value = NODES.textNode(in.text());
-            } else if (tag == ProtoTags.OCTETS) {
-                value = NODES.binaryNode(in.octets());
-            } else if (tag == ProtoTags.INTEGER) {
-                value = number(in.signed());
-            } else if (tag == ProtoTags.FLAG) {
-                value = NODES.booleanNode(in.varint() != 0);
-            } else if (tag == ProtoTags.FRACTION) {
-                value = fraction(in.fraction());
-            } else if (tag == ProtoTags.OBJECT) {
-                value = object(deeper(depth));
-            } else if (tag == ProtoTags.LIST) {
-                value = list(deeper(depth));
-            } else if (tag == ProtoTags.JSON) {
-                value = BoundedJsonParser.read(in.text().getBytes(StandardCharsets.UTF_8));
-            } else {
-                in.skip(tag);
+            switch (tag) {
+                case ProtobufTags.TEXT -> value = NODES.textNode(in.text());
+                case ProtobufTags.OCTETS -> value = NODES.binaryNode(in.octets());
+                case ProtobufTags.INTEGER -> value = number(in.signed());
+                case ProtobufTags.FLAG -> value = NODES.booleanNode(in.varint() != 0);
+                case ProtobufTags.FRACTION -> value = fraction(in.fraction());
+                case ProtobufTags.OBJECT -> value = object(deeper(depth));
+                case ProtobufTags.LIST -> value = list(deeper(depth));
+                case ProtobufTags.JSON ->
+                    value = BoundedJsonParser.read(in.text().getBytes(StandardCharsets.UTF_8));
+                default -> in.skip(tag);
             }
         }
         in.leave(outer);
@@ -95,13 +81,8 @@ final class ProtoArgumentParser {
     private ObjectNode object(int depth) {
         int outer = in.enter(in.length());
         ObjectNode object = NODES.objectNode();
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag == ProtoTags.ELEMENT) {
-                entry(object, depth);
-            } else {
-                in.skip(tag);
-            }
+        while (in.find(ProtobufTags.ELEMENT)) {
+            entry(object, depth);
         }
         in.leave(outer);
         return object;
@@ -110,13 +91,8 @@ final class ProtoArgumentParser {
     private ArrayNode list(int depth) {
         int outer = in.enter(in.length());
         ArrayNode list = NODES.arrayNode();
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag == ProtoTags.ELEMENT) {
-                list.add(value(depth));
-            } else {
-                in.skip(tag);
-            }
+        while (in.find(ProtobufTags.ELEMENT)) {
+            list.add(value(depth));
         }
         in.leave(outer);
         return list;
@@ -124,7 +100,7 @@ final class ProtoArgumentParser {
 
     private static int deeper(int depth) {
         if (depth >= DEPTH_MAX) {
-            throw ProtoReader.malformed("it is nested deeper than " + DEPTH_MAX);
+            throw ProtoFrame.malformed("it is nested deeper than " + DEPTH_MAX);
         }
         return depth + 1;
     }
@@ -137,7 +113,7 @@ final class ProtoArgumentParser {
 
     private static JsonNode fraction(double value) {
         if (!Double.isFinite(value)) {
-            throw ProtoReader.malformed("a number is not finite");
+            throw ProtoFrame.malformed("a number is not finite");
         }
         return NODES.numberNode(value);
     }

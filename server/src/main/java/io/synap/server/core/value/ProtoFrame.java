@@ -1,7 +1,10 @@
 package io.synap.server.core.value;
 
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,6 +19,8 @@ public record ProtoFrame(List<ProtoRequest> requests, SessionId session, long an
     /** The maximum number of requests in a frame. It limits the memory of requests that are almost empty. */
     public static final int REQUESTS_MAX = 10_000;
 
+    static final ProtobufReader.Policy POLICY = new ProtobufReader.Policy(true, ProtoFrame::malformed);
+
     /** Larger frames are read on a worker thread, which also parses their arguments. */
     private static final int READ_LATER_BYTES_MAX = 256 * 1024;
 
@@ -25,24 +30,24 @@ public record ProtoFrame(List<ProtoRequest> requests, SessionId session, long an
      * @param frame must not change while the requests are in use
      * @throws SynapException MALFORMED
      */
-    static ProtoFrame read(byte[] frame, DecodedStringCache cache) {
+    public static ProtoFrame read(byte[] frame) {
         List<ProtoRequest> requests = new ArrayList<>();
         SessionId session = SessionId.NONE;
         long answeredBelow = 0;
-        ProtoReader in = new ProtoReader(frame, 0, frame.length);
+        ProtobufReader in = new ProtobufReader(frame, 0, frame.length, POLICY);
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == ProtoTags.FRAME_REQUEST) {
+            if (tag == ProtobufTags.FRAME_REQUEST) {
                 if (requests.size() == REQUESTS_MAX) {
-                    throw ProtoReader.malformed("it has more than " + REQUESTS_MAX + " requests");
+                    throw malformed("it has more than " + REQUESTS_MAX + " requests");
                 }
                 int outer = in.enter(in.length());
                 int begin = in.position();
                 in.leave(outer);
-                requests.add(new ProtoRequest(frame, begin, in.position(), cache));
-            } else if (tag == ProtoTags.FRAME_SESSION) {
+                requests.add(new ProtoRequest(frame, begin, in.position()));
+            } else if (tag == ProtobufTags.FRAME_SESSION) {
                 session = session(in.octets());
-            } else if (tag == ProtoTags.FRAME_ANSWERED_BELOW) {
+            } else if (tag == ProtobufTags.FRAME_ANSWERED_BELOW) {
                 answeredBelow = in.varint();
             } else {
                 in.skip(tag);
@@ -57,8 +62,12 @@ public record ProtoFrame(List<ProtoRequest> requests, SessionId session, long an
     private static SessionId session(byte[] id) {
         SessionId session = id.length == SessionId.BYTES ? SessionId.of(id) : SessionId.NONE;
         if (id.length > 0 && session.isNone()) {
-            throw ProtoReader.malformed("a session has 16 bytes, not all of them 0");
+            throw malformed("a session has 16 bytes, not all of them 0");
         }
         return session;
+    }
+
+    static SynapException malformed(String detail) {
+        return new SynapException(ErrorCode.MALFORMED, "the frame is not the protobuf expected: " + detail);
     }
 }

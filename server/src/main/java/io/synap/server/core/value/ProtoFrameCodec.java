@@ -5,6 +5,8 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -15,17 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class ProtoFrameCodec {
     private static final int SUCCESS_BYTES = 2;
 
-    private final DecodedStringCache cache = new DecodedStringCache();
-
-    /**
-     * Reads a frame. The arguments of a request are parsed when they are needed.
-     *
-     * @param frame must not change while the requests are in use
-     * @throws SynapException MALFORMED
-     */
-    public ProtoFrame read(byte[] frame) {
-        return ProtoFrame.read(frame, cache);
-    }
+    private ProtoFrameCodec() {}
 
     /** Estimates the heap memory of a frame's parsed arguments. */
     public static long heapBytes(byte[] frame) {
@@ -39,30 +31,31 @@ public final class ProtoFrameCodec {
      *     array
      * @throws SynapException MALFORMED
      */
-    public JsonObjectReader arguments(byte[] entries, int length) {
-        return JsonObjectReader.of(new ProtoArgumentParser(new ProtoReader(entries, 0, length), cache).payload());
+    public static JsonObjectReader arguments(byte[] entries, int length) {
+        return JsonObjectReader.of(
+                new ProtoArgumentParser(new ProtobufReader(entries, 0, length, ProtoFrame.POLICY)).payload());
     }
 
     /** A client's frame with only this request. */
     public static byte[] frameOf(ProtoRequest request, SessionId session, long answeredBelow) {
         ByteBuf frame = Unpooled.buffer();
         if (request.number() != 0 && !session.isNone()) {
-            field(frame, ProtoTags.FRAME_SESSION, session.toArray());
-            varint(frame.writeByte(ProtoTags.FRAME_ANSWERED_BELOW), answeredBelow);
+            field(frame, ProtobufTags.FRAME_SESSION, session.toArray());
+            varint(frame.writeByte(ProtobufTags.FRAME_ANSWERED_BELOW), answeredBelow);
         }
-        field(frame, ProtoTags.FRAME_REQUEST, request.encoded());
+        field(frame, ProtobufTags.FRAME_REQUEST, request.encoded());
         return ByteBufUtil.getBytes(frame);
     }
 
     /** Writes what precedes the payload of a successful reply. */
     static void answerHead(ByteBuf target, long id, int payloadBytes) {
         int idBytes = id == 0 ? 0 : 1 + ProtoResultEncoder.varintBytes(id);
-        message(target, ProtoTags.MESSAGE_ANSWER, Math.addExact(idBytes + SUCCESS_BYTES, payloadBytes));
+        message(target, ProtobufTags.MESSAGE_ANSWER, Math.addExact(idBytes + SUCCESS_BYTES, payloadBytes));
         if (id != 0) {
-            target.writeByte(ProtoTags.ANSWER_ID);
+            target.writeByte(ProtobufTags.ANSWER_ID);
             varint(target, id);
         }
-        target.writeByte(ProtoTags.ANSWER_SUCCESS);
+        target.writeByte(ProtobufTags.ANSWER_SUCCESS);
         target.writeByte(1);
     }
 
@@ -77,13 +70,16 @@ public final class ProtoFrameCodec {
         byte[] codeText = code.getBytes(StandardCharsets.UTF_8);
         byte[] errorText = error.getBytes(StandardCharsets.UTF_8);
         int idBytes = id == 0 ? 0 : 1 + ProtoResultEncoder.varintBytes(id);
-        message(target, ProtoTags.MESSAGE_ANSWER, idBytes + fieldBytes(codeText.length) + fieldBytes(errorText.length));
+        message(
+                target,
+                ProtobufTags.MESSAGE_ANSWER,
+                idBytes + fieldBytes(codeText.length) + fieldBytes(errorText.length));
         if (id != 0) {
-            target.writeByte(ProtoTags.ANSWER_ID);
+            target.writeByte(ProtobufTags.ANSWER_ID);
             varint(target, id);
         }
-        field(target, ProtoTags.ANSWER_CODE, codeText);
-        field(target, ProtoTags.ANSWER_ERROR, errorText);
+        field(target, ProtobufTags.ANSWER_CODE, codeText);
+        field(target, ProtobufTags.ANSWER_ERROR, errorText);
     }
 
     /** The common start of all events of one subscription; empty if it has no name. */
@@ -93,7 +89,7 @@ public final class ProtoFrameCodec {
         }
         byte[] name = subscription.getBytes(StandardCharsets.UTF_8);
         ByteBuf head = Unpooled.buffer(fieldBytes(name.length));
-        field(head, ProtoTags.EVENT_SUBSCRIPTION, name);
+        field(head, ProtobufTags.EVENT_SUBSCRIPTION, name);
         return ByteBufUtil.getBytes(head);
     }
 
@@ -104,7 +100,7 @@ public final class ProtoFrameCodec {
 
     /** Writes an event of a subscription. */
     public static void event(ByteBuf target, byte[] head, byte[] event) {
-        message(target, ProtoTags.MESSAGE_EVENT, Math.addExact(head.length, event.length));
+        message(target, ProtobufTags.MESSAGE_EVENT, Math.addExact(head.length, event.length));
         target.writeBytes(head).writeBytes(event);
     }
 
@@ -113,16 +109,16 @@ public final class ProtoFrameCodec {
         byte[] typeText = type.getBytes(StandardCharsets.UTF_8);
         byte[] cursorText = cursor == null ? new byte[0] : cursor.getBytes(StandardCharsets.UTF_8);
         ByteBuf event = Unpooled.buffer(fieldBytes(typeText.length) + fieldBytes(cursorText.length) + members.size());
-        field(event, ProtoTags.EVENT_TYPE, typeText);
+        field(event, ProtobufTags.EVENT_TYPE, typeText);
         if (cursor != null) {
-            field(event, ProtoTags.EVENT_CURSOR, cursorText);
+            field(event, ProtobufTags.EVENT_CURSOR, cursorText);
         }
         members.copyTo(event);
         return ByteBufUtil.getBytes(event);
     }
 
     private static void message(ByteBuf target, int body, int length) {
-        target.writeByte(ProtoTags.FRAME_MESSAGE);
+        target.writeByte(ProtobufTags.FRAME_MESSAGE);
         varint(target, fieldBytes(length));
         target.writeByte(body);
         varint(target, length);

@@ -1,6 +1,8 @@
 package io.synap.server.core.value;
 
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 
 /** Estimates the heap memory of a frame's parsed arguments. Confined to its owner. */
 final class ProtoHeapEstimate {
@@ -12,12 +14,12 @@ final class ProtoHeapEstimate {
     private static final int TEXT_BYTES = 60;
     private static final int CONTAINER_BYTES = 130;
 
-    private final ProtoReader in;
+    private final ProtobufReader in;
     private long bytes;
     private int depth;
 
     private ProtoHeapEstimate(byte[] frame) {
-        this.in = new ProtoReader(frame, 0, frame.length);
+        this.in = new ProtobufReader(frame, 0, frame.length, ProtoFrame.POLICY);
         this.bytes = frame.length;
     }
 
@@ -25,13 +27,8 @@ final class ProtoHeapEstimate {
     static long of(byte[] frame) {
         ProtoHeapEstimate meter = new ProtoHeapEstimate(frame);
         try {
-            while (meter.in.hasMore()) {
-                int tag = meter.in.tag();
-                if (tag == ProtoTags.FRAME_REQUEST) {
-                    meter.fields(ProtoTags.REQUEST_PAYLOAD, true);
-                } else {
-                    meter.in.skip(tag);
-                }
+            while (meter.in.find(ProtobufTags.FRAME_REQUEST)) {
+                meter.fields(ProtobufTags.REQUEST_PAYLOAD, true);
             }
         } catch (SynapException malformed) {
             return meter.bytes;
@@ -42,13 +39,10 @@ final class ProtoHeapEstimate {
     /** Scans a message whose fields with this tag are map entries or values. */
     private void fields(int wanted, boolean entries) {
         int outer = in.enter(in.length());
-        while (in.hasMore()) {
-            int tag = in.tag();
-            if (tag != wanted) {
-                in.skip(tag);
-            } else if (entries) {
+        while (in.find(wanted)) {
+            if (entries) {
                 bytes += ENTRY_BYTES;
-                fields(ProtoTags.VALUE, false);
+                fields(ProtobufTags.VALUE, false);
             } else {
                 value();
             }
@@ -58,19 +52,19 @@ final class ProtoHeapEstimate {
 
     private void value() {
         if (++depth > DEPTH_MAX) {
-            throw ProtoReader.malformed("it is nested too deep");
+            throw ProtoFrame.malformed("it is nested too deep");
         }
         bytes += VALUE_BYTES;
         int outer = in.enter(in.length());
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == ProtoTags.OBJECT || tag == ProtoTags.LIST) {
+            if (tag == ProtobufTags.OBJECT || tag == ProtobufTags.LIST) {
                 bytes += CONTAINER_BYTES;
-                fields(ProtoTags.ELEMENT, tag == ProtoTags.OBJECT);
-            } else if (tag == ProtoTags.JSON) {
+                fields(ProtobufTags.ELEMENT, tag == ProtobufTags.OBJECT);
+            } else if (tag == ProtobufTags.JSON) {
                 bytes += JsonHeapEstimate.bytesOf(in.octets());
             } else {
-                bytes += tag == ProtoTags.TEXT || tag == ProtoTags.OCTETS ? TEXT_BYTES : 0;
+                bytes += tag == ProtobufTags.TEXT || tag == ProtobufTags.OCTETS ? TEXT_BYTES : 0;
                 in.skip(tag);
             }
         }

@@ -2,6 +2,8 @@ package io.synap.server.core.value;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.wire.ProtobufReader;
+import io.synap.protocol.wire.ProtobufTags;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +12,6 @@ public final class ProtoRequest {
     private final byte[] frame;
     private final int from;
     private final int to;
-    private final DecodedStringCache cache;
     private final long id;
     private final String command;
     private final long number;
@@ -20,12 +21,11 @@ public final class ProtoRequest {
     private final long replicasTimeoutMillis;
     private @Nullable JsonObjectReader payload;
 
-    ProtoRequest(byte[] frame, int from, int to, DecodedStringCache cache) {
+    ProtoRequest(byte[] frame, int from, int to) {
         this.frame = frame;
         this.from = from;
         this.to = to;
-        this.cache = cache;
-        ProtoReader in = new ProtoReader(frame, from, to);
+        ProtobufReader in = new ProtobufReader(frame, from, to, ProtoFrame.POLICY);
         long ownId = 0;
         long inSession = 0;
         String name = "";
@@ -35,22 +35,15 @@ public final class ProtoRequest {
         long timeout = 0;
         while (in.hasMore()) {
             int tag = in.tag();
-            if (tag == ProtoTags.REQUEST_ID) {
-                ownId = in.varint();
-            } else if (tag == ProtoTags.REQUEST_COMMAND) {
-                name = in.text(cache);
-            } else if (tag == ProtoTags.REQUEST_NUMBER) {
-                inSession = in.varint();
-            } else if (tag == ProtoTags.REQUEST_TRACEPARENT) {
-                trace = in.text();
-            } else if (tag == ProtoTags.REQUEST_DURABILITY) {
-                asked = in.text(cache);
-            } else if (tag == ProtoTags.REQUEST_REPLICAS) {
-                copies = in.varint();
-            } else if (tag == ProtoTags.REQUEST_REPLICAS_TIMEOUT) {
-                timeout = in.varint();
-            } else {
-                in.skip(tag);
+            switch (tag) {
+                case ProtobufTags.REQUEST_ID -> ownId = in.varint();
+                case ProtobufTags.REQUEST_COMMAND -> name = in.name();
+                case ProtobufTags.REQUEST_NUMBER -> inSession = in.varint();
+                case ProtobufTags.REQUEST_TRACEPARENT -> trace = in.text();
+                case ProtobufTags.REQUEST_DURABILITY -> asked = in.name();
+                case ProtobufTags.REQUEST_REPLICAS -> copies = in.varint();
+                case ProtobufTags.REQUEST_REPLICAS_TIMEOUT -> timeout = in.varint();
+                default -> in.skip(tag);
             }
         }
         id = ownId;
@@ -127,6 +120,6 @@ public final class ProtoRequest {
     }
 
     ObjectNode tree() {
-        return new ProtoArgumentParser(new ProtoReader(frame, from, to), cache).payload();
+        return new ProtoArgumentParser(new ProtobufReader(frame, from, to, ProtoFrame.POLICY)).payload();
     }
 }

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -78,12 +79,12 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     /** An output for replies. */
     public static ProtoResultEncoder ofAnswers(int initialBytes) {
-        return new ProtoResultEncoder(initialBytes, ProtoTags.ANSWER_PAYLOAD);
+        return new ProtoResultEncoder(initialBytes, ProtobufTags.ANSWER_PAYLOAD);
     }
 
     /** An output for the members of an event. */
     public static ProtoResultEncoder ofEvent(int initialBytes) {
-        return new ProtoResultEncoder(initialBytes, ProtoTags.EVENT_MEMBER);
+        return new ProtoResultEncoder(initialBytes, ProtobufTags.EVENT_MEMBER);
     }
 
     /** The next value is the result of this request. */
@@ -105,7 +106,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     public void addReplicaAcks(int count) {
         if (isPayload) {
             ensure(1 + VARINT_BYTES_MAX);
-            put(ProtoTags.ANSWER_REPLICAS);
+            put(ProtobufTags.ANSWER_REPLICAS);
             varint(count);
         }
     }
@@ -173,7 +174,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public ProtoResultEncoder beginObject() {
-        open(ProtoTags.OBJECT);
+        open(ProtobufTags.OBJECT);
         return this;
     }
 
@@ -185,7 +186,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public ProtoResultEncoder beginArray() {
-        open(ProtoTags.LIST);
+        open(ProtobufTags.LIST);
         return this;
     }
 
@@ -216,7 +217,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     private static byte[] encodedName(byte[] text) {
         byte[] encoded = new byte[1 + varintBytes(text.length) + text.length];
-        encoded[0] = (byte) ProtoTags.NAME;
+        encoded[0] = (byte) ProtobufTags.NAME;
         int at = 1;
         int rest = text.length;
         for (; rest > 0x7f; rest >>>= 7) {
@@ -229,22 +230,22 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public ProtoResultEncoder text(String text) {
-        return content(ProtoTags.TEXT, text.getBytes(StandardCharsets.UTF_8));
+        return content(ProtobufTags.TEXT, text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public ProtoResultEncoder text(long address, int length) {
-        return content(ProtoTags.TEXT, address, length);
+        return content(ProtobufTags.TEXT, address, length);
     }
 
     @Override
     public ProtoResultEncoder base64(byte[] content) {
-        return content(ProtoTags.OCTETS, content);
+        return content(ProtobufTags.OCTETS, content);
     }
 
     @Override
     public ProtoResultEncoder bytes(long address, int length) {
-        return content(ProtoTags.OCTETS, address, length);
+        return content(ProtobufTags.OCTETS, address, length);
     }
 
     /** Writes a value of bytes instead of the open list. */
@@ -254,9 +255,9 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         // The byte before the content is reserved for the length, and the one before that is the type.
         int kind = start - 2;
         if (size == start) {
-            bytes[kind] = (byte) ProtoTags.OCTETS;
+            bytes[kind] = (byte) ProtobufTags.OCTETS;
         }
-        if (bytes[kind] == ProtoTags.OCTETS) {
+        if (bytes[kind] == ProtobufTags.OCTETS) {
             raw(address, length);
             return;
         }
@@ -269,7 +270,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     public ProtoResultEncoder number(long number) {
         long zigzag = (number << 1) ^ (number >> 63);
         header(1 + varintBytes(zigzag));
-        put(ProtoTags.INTEGER);
+        put(ProtobufTags.INTEGER);
         varint(zigzag);
         return this;
     }
@@ -277,7 +278,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     @Override
     public ProtoResultEncoder flag(boolean value) {
         header(2);
-        put(ProtoTags.FLAG);
+        put(ProtobufTags.FLAG);
         put(value ? 1 : 0);
         return this;
     }
@@ -290,12 +291,12 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public ProtoResultEncoder verbatim(long address, int length) {
-        return content(ProtoTags.JSON, address, length);
+        return content(ProtobufTags.JSON, address, length);
     }
 
     @Override
     public ProtoResultEncoder verbatim(byte[] json) {
-        return content(ProtoTags.JSON, json);
+        return content(ProtobufTags.JSON, json);
     }
 
     @Override
@@ -304,7 +305,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
             return nullValue();
         }
         header(1 + Long.BYTES);
-        put(ProtoTags.FRACTION);
+        put(ProtobufTags.FRACTION);
         long bits = Double.doubleToRawLongBits(value);
         for (int i = 0; i < Long.BYTES; i++) {
             put((int) (bits >>> (8 * i)));
@@ -320,7 +321,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         if (gapAt >= 0) {
             throw new IllegalStateException("two large values in one reply");
         }
-        head(text ? ProtoTags.TEXT : ProtoTags.OCTETS, length);
+        head(text ? ProtobufTags.TEXT : ProtobufTags.OCTETS, length);
         gapAt = size;
         gapBytes = length;
         return this;
@@ -369,13 +370,13 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
             varint(Math.addExact(named.length + 1 + varintBytes(valueBytes), valueBytes));
             System.arraycopy(named, 0, bytes, size, named.length);
             size += named.length;
-            put(ProtoTags.VALUE);
+            put(ProtobufTags.VALUE);
         }
         varint(valueBytes);
     }
 
     private int elementTag() {
-        return depth == 0 ? rootTag : ProtoTags.ELEMENT;
+        return depth == 0 ? rootTag : ProtobufTags.ELEMENT;
     }
 
     private byte[] takeName() {
@@ -394,7 +395,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
             size++;
             System.arraycopy(named, 0, bytes, size, named.length);
             size += named.length;
-            put(ProtoTags.VALUE);
+            put(ProtobufTags.VALUE);
         }
         size++;
         put(kind);
@@ -436,7 +437,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
             System.arraycopy(bytes, nameAt, bytes, nameAt + nameMoves, nameBytes);
             varint(entryBytes);
             size += nameBytes;
-            put(ProtoTags.VALUE);
+            put(ProtobufTags.VALUE);
         }
         varint(valueBytes);
         put(kind);

@@ -3,10 +3,7 @@ package io.synap.server.core.value;
 import io.synap.protocol.memory.RawMemory;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 
 /**
  * Validates UTF-8. Stateless: to check a text in slices, the caller passes the state from one slice to the next.
@@ -21,26 +18,7 @@ public final class Utf8 {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final long HIGH_BITS = 0x8080808080808080L;
 
-    private static final char REPLACEMENT = '\ufffd';
-
     private Utf8() {}
-
-    /**
-     * Decodes a text strictly.
-     *
-     * @throws CharacterCodingException if it is not UTF-8
-     */
-    static String decode(byte[] bytes, int from, int length) throws CharacterCodingException {
-        String text = new String(bytes, from, length, StandardCharsets.UTF_8);
-        if (text.indexOf(REPLACEMENT) < 0) {
-            return text;
-        }
-        // The client sent this character, or it replaces invalid bytes.
-        return StandardCharsets.UTF_8
-                .newDecoder()
-                .decode(ByteBuffer.wrap(bytes, from, length))
-                .toString();
-    }
 
     public static boolean isValid(long address, int length) {
         return check(ACCEPT, address, length) == ACCEPT;

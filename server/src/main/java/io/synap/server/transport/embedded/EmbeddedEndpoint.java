@@ -6,7 +6,6 @@ import io.synap.client.transport.Transport;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.security.ClientIdentity;
-import io.synap.server.core.value.ProtoFrameCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +28,6 @@ public final class EmbeddedEndpoint implements AutoCloseable {
 
     private final ScheduledThreadPoolExecutor helper;
     private final List<EmbeddedEventLoop> loops = new ArrayList<>();
-    private final ProtoFrameCodec frames = new ProtoFrameCodec();
     private final Set<EmbeddedTransport> transports = ConcurrentHashMap.newKeySet();
     private final AtomicInteger made = new AtomicInteger();
     private volatile @Nullable Thread helping;
@@ -94,10 +92,6 @@ public final class EmbeddedEndpoint implements AutoCloseable {
 
     List<EmbeddedEventLoop> loops() {
         return loops;
-    }
-
-    ProtoFrameCodec frames() {
-        return frames;
     }
 
     /** Whether the calling thread is the helper. */

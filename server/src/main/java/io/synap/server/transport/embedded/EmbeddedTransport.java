@@ -13,6 +13,7 @@ import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.ProtoFrameCodec;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
@@ -68,7 +69,7 @@ final class EmbeddedTransport implements Transport {
     private @Nullable JsonObjectReader arguments(Call<?> call) {
         try {
             Arguments encoded = call.arguments();
-            return endpoint.frames().arguments(encoded.array(), encoded.size());
+            return ProtoFrameCodec.arguments(encoded.array(), encoded.size());
         } catch (SynapException malformed) {
             call.failed(SynapClientException.ofServer(malformed.code().name(), String.valueOf(malformed.getMessage())));
             return null;

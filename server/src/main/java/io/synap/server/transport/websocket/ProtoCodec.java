@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class ProtoCodec implements SubprotocolCodec {
     static final String SUBPROTOCOL = "synap.v1.proto";
 
-    private final ProtoFrameCodec frames = new ProtoFrameCodec();
-
     /** A decoded command. */
     private record Command(ProtoRequest request, long answeredBelow) implements Request {
         @Override
@@ -89,7 +87,7 @@ final class ProtoCodec implements SubprotocolCodec {
 
     @Override
     public Message read(byte[] message) {
-        ProtoFrame frame = frames.read(message);
+        ProtoFrame frame = ProtoFrame.read(message);
         List<Request> commands = new ArrayList<>(frame.requests().size());
         for (ProtoRequest each : frame.requests()) {
             commands.add(new Command(each, frame.answeredBelow()));

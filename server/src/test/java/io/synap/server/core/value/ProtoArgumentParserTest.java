@@ -23,8 +23,6 @@ final class ProtoArgumentParserTest {
     private static final int FRAMES = 1_000;
     private static final int DAMAGES = 30;
 
-    private final ProtoFrameCodec frames = new ProtoFrameCodec();
-
     private static Request.Builder request(long id, String command, JsonNode payload) {
         Request.Builder request = Request.newBuilder().setId(id).setCommand(command);
         payload.properties().forEach(each -> request.putPayload(each.getKey(), RandomValues.message(each.getValue())));
@@ -48,7 +46,7 @@ final class ProtoArgumentParserTest {
                 expected.add(payload);
             }
             ClientFrame sent = frame.build();
-            List<ProtoRequest> read = frames.read(sent.toByteArray()).requests();
+            List<ProtoRequest> read = ProtoFrame.read(sent.toByteArray()).requests();
             assertThat(read).hasSameSizeAs(expected);
             for (int at = 0; at < read.size(); at++) {
                 assertThat(read.get(at).id()).isEqualTo(sent.getRequests(at).getId());
@@ -72,7 +70,7 @@ final class ProtoArgumentParserTest {
             for (int damage = 0; damage < DAMAGES; damage++) {
                 byte[] bytes = damaged(random, whole);
                 try {
-                    frames.read(bytes).requests().forEach(ProtoRequest::payload);
+                    ProtoFrame.read(bytes).requests().forEach(ProtoRequest::payload);
                 } catch (SynapException malformed) {
                     assertThat(malformed.code()).isEqualTo(ErrorCode.MALFORMED);
                     refused++;
@@ -104,7 +102,7 @@ final class ProtoArgumentParserTest {
             umlaut++;
         }
         bytes[umlaut] = (byte) 0xff;
-        List<ProtoRequest> read = frames.read(bytes).requests();
+        List<ProtoRequest> read = ProtoFrame.read(bytes).requests();
         assertThat(refused(() -> read.get(0).payload())).isEqualTo(ErrorCode.MALFORMED);
         assertThat(read.get(0).id()).isEqualTo(1);
         assertThat(read.get(1).payload().text("x")).isEqualTo("y");
@@ -128,7 +126,7 @@ final class ProtoArgumentParserTest {
         // The library refuses to write deeply nested values, so the test adds the outer levels itself.
         ByteString entry = field(1, ByteString.copyFromUtf8("x")).concat(field(2, value));
         byte[] frame = field(1, field(3, entry)).toByteArray();
-        return frames.read(frame).requests().getFirst().payload().any("x");
+        return ProtoFrame.read(frame).requests().getFirst().payload().any("x");
     }
 
     private static ByteString nested(int levels) {
@@ -155,7 +153,7 @@ final class ProtoArgumentParserTest {
     void aNameMayNotComeTwice() {
         ByteString entry = field(1, ByteString.copyFromUtf8("x")).concat(field(2, ByteString.EMPTY));
         byte[] frame = field(1, field(3, entry).concat(field(3, entry))).toByteArray();
-        assertThat(refused(() -> frames.read(frame).requests().getFirst().payload()))
+        assertThat(refused(() -> ProtoFrame.read(frame).requests().getFirst().payload()))
                 .isEqualTo(ErrorCode.MALFORMED);
     }
 
@@ -164,7 +162,8 @@ final class ProtoArgumentParserTest {
         ByteString value = field(5, ByteString.copyFromUtf8("v")).concat(field(15, ByteString.copyFromUtf8("new")));
         ByteString entry = field(1, ByteString.copyFromUtf8("x")).concat(field(2, value));
         byte[] frame = field(9, entry).concat(field(1, field(3, entry))).toByteArray();
-        assertThat(frames.read(frame).requests().getFirst().payload().text("x")).isEqualTo("v");
+        assertThat(ProtoFrame.read(frame).requests().getFirst().payload().text("x"))
+                .isEqualTo("v");
     }
 
     @Test
@@ -173,9 +172,9 @@ final class ProtoArgumentParserTest {
         for (int i = 0; i < frame.length; i += 2) {
             frame[i] = 1 << 3 | 2;
         }
-        assertThat(frames.read(Arrays.copyOf(frame, frame.length - 2)).requests())
+        assertThat(ProtoFrame.read(Arrays.copyOf(frame, frame.length - 2)).requests())
                 .hasSize(ProtoFrame.REQUESTS_MAX);
-        assertThat(refused(() -> frames.read(frame))).isEqualTo(ErrorCode.MALFORMED);
+        assertThat(refused(() -> ProtoFrame.read(frame))).isEqualTo(ErrorCode.MALFORMED);
     }
 
     @Test

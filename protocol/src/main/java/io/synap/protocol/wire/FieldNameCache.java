@@ -1,15 +1,15 @@
-package io.synap.client.wire;
+package io.synap.protocol.wire;
 
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of member names, because the same few names occur repeatedly. Thread-safe: a thread that does not see another
+ * A cache of command and field names, because the same few names occur repeatedly. Thread-safe: a thread that does not see another
  * thread's entry yet creates the string again.
  */
 final class FieldNameCache {
-    private static final int KEPT = 512;
-    private static final int KEPT_CHARS_MAX = 32;
+    private static final int KEPT = 1024;
+    private static final int KEPT_CHARS_MAX = 40;
     private static final @Nullable String[] ALL = new String[KEPT];
 
     private FieldNameCache() {}
@@ -26,7 +26,7 @@ final class FieldNameCache {
             }
             hash = 31 * hash + bytes[i];
         }
-        int place = (hash ^ hash >>> 9) & KEPT - 1;
+        int place = (hash ^ hash >>> 10) & KEPT - 1;
         String known = ALL[place];
         if (known != null && isThat(known, bytes, from, length)) {
             return known;

@@ -1,53 +1,93 @@
-package io.synap.server.core.value;
+package io.synap.protocol.wire;
 
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
+import io.synap.protocol.text.StrictUtf8;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.function.Function;
 
 /**
  * Reads protobuf's wire format from an array. Nested messages limit how far it reads. Confined to its owner. Invalid
- * input always fails with MALFORMED.
+ * input fails as its {@link Policy} says.
  */
-final class ProtoReader {
+public final class ProtobufReader {
+    /**
+     * The treatment of invalid input.
+     *
+     * @param strictUtf8 whether invalid UTF-8 fails, instead of being replaced
+     * @param failure creates the exception for a description of the defect
+     */
+    public record Policy(boolean strictUtf8, Function<String, RuntimeException> failure) {}
+
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final int VARINT_BYTES_MAX = 10;
 
     private final byte[] bytes;
+    private final Policy policy;
     private int at;
     private int end;
 
-    ProtoReader(byte[] content, int from, int to) {
+    public ProtobufReader(byte[] content, int from, int to, Policy policy) {
+        this.policy = policy;
         bytes = content;
         at = from;
         end = to;
     }
 
-    boolean hasMore() {
+    public boolean hasMore() {
         return at < end;
     }
 
-    int position() {
+    /** The array that {@link #position} refers to. */
+    public byte[] array() {
+        return bytes;
+    }
+
+    public int position() {
         return at;
     }
 
     /** Limits reading to the next {@code length} bytes. Returns the argument for {@link #leave}. */
-    int enter(int length) {
+    public int enter(int length) {
         int outer = end;
         end = at + length;
         return outer;
     }
 
     /** Continues after the entered message, even if it was not read completely. */
-    void leave(int outer) {
+    public void leave(int outer) {
         at = end;
         end = outer;
     }
 
-    int tag() {
+    /** Another reader for the rest. */
+    public ProtobufReader copy() {
+        return new ProtobufReader(bytes, at, end, policy);
+    }
+
+    /** A reader for the next field, which this reader skips. */
+    public ProtobufReader message() {
+        int length = length();
+        at += length;
+        return new ProtobufReader(bytes, at - length, at, policy);
+    }
+
+    /** Skips to the content of the next field with this tag; false if there is none. */
+    public boolean find(int wanted) {
+        while (hasMore()) {
+            int tag = tag();
+            if (tag == wanted) {
+                return true;
+            }
+            skip(tag);
+        }
+        return false;
+    }
+
+    public int tag() {
         long tag = varint();
         if (tag <= 7 || tag > 0xffff_ffffL) {
             throw malformed("a field has no number");
@@ -55,7 +95,7 @@ final class ProtoReader {
         return (int) tag;
     }
 
-    long varint() {
+    public long varint() {
         if (at < end && bytes[at] >= 0) {
             return bytes[at++];
         }
@@ -73,12 +113,12 @@ final class ProtoReader {
         throw malformed("a number has more than 10 bytes");
     }
 
-    long signed() {
+    public long signed() {
         long value = varint();
         return (value >>> 1) ^ -(value & 1);
     }
 
-    double fraction() {
+    public double fraction() {
         need(8);
         long bits = (long) LONG.get(bytes, at);
         at += 8;
@@ -86,7 +126,7 @@ final class ProtoReader {
     }
 
     /** The length of the next field. All its bytes are available. */
-    int length() {
+    public int length() {
         long length = varint();
         if (length < 0 || length > end - at) {
             throw malformed("a length exceeds its message");
@@ -94,48 +134,51 @@ final class ProtoReader {
         return (int) length;
     }
 
-    byte[] octets() {
+    public byte[] octets() {
         int length = length();
         byte[] content = Arrays.copyOfRange(bytes, at, at + length);
         at += length;
         return content;
     }
 
-    String text() {
+    public String text() {
         int length = length();
-        String text = text(bytes, at, length);
+        String text = decode(length);
         at += length;
         return text;
     }
 
     /** A text that many requests have, such as a name. */
-    String text(DecodedStringCache cache) {
+    public String name() {
         int length = length();
-        String text = cache.get(bytes, at, length);
+        String cached = FieldNameCache.find(bytes, at, length);
+        String text = cached == null ? decode(length) : cached;
         at += length;
         return text;
     }
 
-    static String text(byte[] bytes, int from, int length) {
+    private String decode(int length) {
         try {
-            return Utf8.decode(bytes, from, length);
+            return policy.strictUtf8()
+                    ? StrictUtf8.decode(bytes, at, length)
+                    : new String(bytes, at, length, StandardCharsets.UTF_8);
         } catch (CharacterCodingException wrong) {
             throw malformed("a text is not UTF-8");
         }
     }
 
     /** Skips an unknown field. */
-    void skip(int tag) {
-        switch (ProtoTags.wireType(tag)) {
-            case ProtoTags.VARINT -> varint();
-            case ProtoTags.FIXED_64 -> advance(8);
-            case ProtoTags.BYTES -> advance(length());
-            case ProtoTags.FIXED_32 -> advance(4);
+    public void skip(int tag) {
+        switch (tag & 7) {
+            case ProtobufTags.VARINT -> varint();
+            case ProtobufTags.FIXED_64 -> advance(8);
+            case ProtobufTags.BYTES -> advance(length());
+            case ProtobufTags.FIXED_32 -> advance(4);
             default -> throw malformed("a field has a wire type that is not used here");
         }
     }
 
-    private void advance(int length) {
+    public void advance(int length) {
         need(length);
         at += length;
     }
@@ -146,7 +189,7 @@ final class ProtoReader {
         }
     }
 
-    static SynapException malformed(String detail) {
-        return new SynapException(ErrorCode.MALFORMED, "the frame is not the protobuf expected: " + detail);
+    private RuntimeException malformed(String detail) {
+        return policy.failure().apply(detail);
     }
 }
