@@ -222,6 +222,11 @@
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
+        <artifactId>vertx-web</artifactId>
+        <version>${version.vertx}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.vertx</groupId>
         <artifactId>vertx-mail-client</artifactId>
         <version>${version.vertx}</version>
       </dependency>
@@ -754,7 +759,7 @@
         <module>tests/containers</module>
       </modules>
     </profile>
-    <!-- mvn -Pparser -pl console/parser -am process-classes: compiles the parser of logs for the console. -->
+    <!-- npm run parser, in console: compiles the log parser to JavaScript. -->
     <profile>
       <id>parser</id>
       <modules>

@@ -58,6 +58,10 @@
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
+      <artifactId>vertx-web</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
       <artifactId>vertx-mail-client</artifactId>
     </dependency>
     <dependency>
@@ -125,7 +129,6 @@
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-exposition-textformats</artifactId>
       <version>${version.prometheus}</version>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>com.github.oshi</groupId>

@@ -10,24 +10,23 @@ import io.synap.alerting.rule.AlertService;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.ServerMetricSource;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.logs.LogAnalysis;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Alert rules on logs, requests and the server's metrics, and their notifications. Stateless. */
 public final class AlertingExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(AlertRuleDescriptors.ALL, NotificationDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(AlertRuleDescriptors.ALL, NotificationDescriptors.ALL);
     }
 
     @Override
@@ -41,7 +40,7 @@ public final class AlertingExtension implements Extension {
     }
 
     @Override
-    public ExtensionService newService(ExtensionContext context) {
+    public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
         LogAnalysis logs = context.get(LogAnalysis.class);
         AlertService alerts = new AlertService(
                 logs.store(),
@@ -51,6 +50,7 @@ public final class AlertingExtension implements Extension {
                 context.get(OutboundTransport.class),
                 context.get(ServerMetricSource.class));
         logs.projects().onRemoval(alerts::forget);
+        alerts.register(handlers);
         return alerts;
     }
 }

@@ -5,6 +5,7 @@ import static io.synap.extension.storage.StorageTrait.RESULTS_ON_DEMAND;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
 import io.synap.monitoring.descriptor.ReplayDescriptors;
@@ -14,23 +15,21 @@ import io.synap.monitoring.descriptor.TraceDescriptors;
 import io.synap.monitoring.replay.ReplayCounters;
 import io.synap.monitoring.request.RequestCounters;
 import io.synap.monitoring.window.RollupCounters;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** API monitoring: request records, their rollups, their replay, and traces. Stateless. */
 public final class ApiMonitoringExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(
-                        RequestRecordDescriptors.ALL,
-                        RequestMetricDescriptors.ALL,
-                        ReplayDescriptors.ALL,
-                        TraceDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(
+                RequestRecordDescriptors.ALL,
+                RequestMetricDescriptors.ALL,
+                ReplayDescriptors.ALL,
+                TraceDescriptors.ALL);
     }
 
     @Override
@@ -48,7 +47,7 @@ public final class ApiMonitoringExtension implements Extension {
     }
 
     @Override
-    public ExtensionService newService(ExtensionContext context) {
-        return new ApiMonitoringService(context);
+    public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
+        return new ApiMonitoringService(context, handlers);
     }
 }

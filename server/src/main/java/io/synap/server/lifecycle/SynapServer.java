@@ -24,6 +24,7 @@ import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.SessionMetrics;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.data.audit.RoomAuditLog;
@@ -34,14 +35,13 @@ import io.synap.server.data.kv.KeyspaceMetrics;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.queue.QueueMetrics;
 import io.synap.server.lifecycle.family.CommandServices;
-import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.lifecycle.family.RespCommandServices;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.resp.RespServer;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import io.synap.server.transport.resp.stats.RespMetrics;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Clock;
@@ -245,7 +245,7 @@ public final class SynapServer {
                 ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
         replication = copies;
         telemetry.add(new ReplicationMetrics(copies));
-        RespCommandFamilies families = new RespWiring(live, operations, commandMetrics, opened, copies)
+        RespCommandServices families = new RespWiring(live, operations, commandMetrics, opened, copies)
                 .families(config, storage.node(), pubSub);
         // Other transports use its handlers, also if its port is off.
         RespServer edge = new RespServer(
@@ -299,7 +299,7 @@ public final class SynapServer {
         telemetry.add(new KeyspaceMetrics(storage.node(), expiry));
         telemetry.add(new PersistenceMetrics(storage.persistence()));
         telemetry.add(new QueueMetrics(storage.node(), commandMetrics.names(ResourceMetricFamily.QUEUE)));
-        telemetry.add(new EventLoopLagMetrics(((VertxInternal) vertx).nettyEventLoopGroup()));
+        telemetry.add(new EventLoopLagMetrics(VertxInternals.eventLoops(vertx)));
         KeyspaceNotificationWiring.start(storage.node(), pubSub, vertx, telemetry);
         rooms.watch(storage, telemetry, commandMetrics, config.metrics().namesMax());
         telemetry.add(new ChangeFeedMetrics(changes));

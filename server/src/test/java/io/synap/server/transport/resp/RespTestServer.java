@@ -29,7 +29,7 @@ import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.SharedScriptState;
 import io.synap.server.data.stream.StreamLimits;
-import io.synap.server.lifecycle.family.RespCommandFamilies;
+import io.synap.server.lifecycle.family.RespCommandServices;
 import io.synap.server.transport.resp.command.RespAdminOperations;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
@@ -57,13 +57,14 @@ public final class RespTestServer implements AutoCloseable {
     static final long SNAPSHOT_MILLIS = 4_000_000_000_000L;
 
     private static final int VALUE_BYTES_MAX = 16 * 1024 * 1024;
+    private static final int MEBIBYTE = 1024 * 1024;
 
     private final Vertx vertx = TestEventLoops.start();
     private final StorageEngine engine;
     private final DelayedQuorum.@Nullable OfNode majority;
     private final DataNode node;
     private final PubSubService pubSub;
-    private final RespCommandFamilies families;
+    private final RespCommandServices families;
     private final RespServer server;
     private final int port;
     private final RespMetrics metrics = new RespMetrics();
@@ -93,8 +94,7 @@ public final class RespTestServer implements AutoCloseable {
                 new MemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 time,
                 new SplittableRandom(1));
-        RespSettings settings =
-                change.apply(RespSettings.defaults("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
+        RespSettings settings = change.apply(defaultSettings("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
         pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         LiveSettings live = new LiveSettings(SynapConfig.defaults());
         families = families(node, pubSub, live);
@@ -112,7 +112,7 @@ public final class RespTestServer implements AutoCloseable {
     /** The handlers of the Redis protocol, for a server of another transport. */
     public static RedisCommandBridge.Source commands(DataNode node, AccessControl control, PubSubService pubSub) {
         RespSharedState shared = new RespSharedState(
-                RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
+                defaultSettings("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
                 node,
                 control,
                 families(node, pubSub, new LiveSettings(SynapConfig.defaults())));
@@ -120,8 +120,8 @@ public final class RespTestServer implements AutoCloseable {
                 new InProcessRespExecutor(shared, loopMetrics(new RespMetrics()), access, loop, bytesMax);
     }
 
-    private static RespCommandFamilies families(DataNode node, PubSubService pubSub, LiveSettings live) {
-        return new RespCommandFamilies(
+    private static RespCommandServices families(DataNode node, PubSubService pubSub, LiveSettings live) {
+        return new RespCommandServices(
                 StreamLimits.DEFAULTS,
                 new QueueLimits(1024 * 1024, 10_000),
                 pubSub,
@@ -160,12 +160,12 @@ public final class RespTestServer implements AutoCloseable {
 
     /** With one event loop, so that a published message has arrived when the publisher has its reply. */
     public static RespTestServer onOneLoop() {
-        return start(settings -> RespSettings.defaults(settings.host(), 0, 1, VALUE_BYTES_MAX));
+        return start(settings -> defaultSettings(settings.host(), 0, 1, VALUE_BYTES_MAX));
     }
 
     /** With one event loop, where requests wait above this size of unread replies. */
     static RespTestServer waitingAt(long unreadBytes) {
-        RespSettings usual = RespSettings.defaults("127.0.0.1", 0, 1, VALUE_BYTES_MAX);
+        RespSettings usual = defaultSettings("127.0.0.1", 0, 1, VALUE_BYTES_MAX);
         return start(settings -> new RespSettings(
                 usual.host(),
                 usual.port(),
@@ -357,5 +357,23 @@ public final class RespTestServer implements AutoCloseable {
     /** Counts what the tests check. */
     private static RespCommandMetrics loopMetrics(RespMetrics transport) {
         return new RespCommandMetrics(transport, new CommandMetrics(0, ""), Tracing.OFF);
+    }
+
+    /** Settings with the default of every limit. */
+    public static RespSettings defaultSettings(String host, int port, int eventLoops, int valueBytesMax) {
+        return new RespSettings(
+                host,
+                port,
+                eventLoops,
+                RespLimits.forValues(valueBytesMax),
+                RespDynamicSettings.DEFAULTS,
+                4 * MEBIBYTE,
+                16L * MEBIBYTE,
+                64L * MEBIBYTE,
+                60_000,
+                32L * MEBIBYTE,
+                128L * MEBIBYTE,
+                64,
+                MEBIBYTE);
     }
 }
