@@ -222,6 +222,11 @@
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
+        <artifactId>vertx-web</artifactId>
+        <version>${version.vertx}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.vertx</groupId>
         <artifactId>vertx-mail-client</artifactId>
         <version>${version.vertx}</version>
       </dependency>
@@ -370,6 +375,11 @@
         <groupId>com.cronutils</groupId>
         <artifactId>cron-utils</artifactId>
         <version>${version.cron-utils}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-java</artifactId>
+        <version>${version.protobuf}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>
@@ -749,7 +759,7 @@
         <module>tests/containers</module>
       </modules>
     </profile>
-    <!-- mvn -Pparser -pl console/parser -am process-classes: compiles the parser of logs for the console. -->
+    <!-- npm run parser, in console: compiles the log parser to JavaScript. -->
     <profile>
       <id>parser</id>
       <modules>

@@ -58,6 +58,10 @@
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
+      <artifactId>vertx-web</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
       <artifactId>vertx-mail-client</artifactId>
     </dependency>
     <dependency>
@@ -125,7 +129,6 @@
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-exposition-textformats</artifactId>
       <version>${version.prometheus}</version>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>com.github.oshi</groupId>
@@ -160,12 +163,6 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
-      <version>${version.protobuf}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -246,6 +243,7 @@
               <goal>generate-test</goal>
             </goals>
             <configuration>
+              <skip>${maven.test.skip}</skip>
               <sourceDirectories>
                 <sourceDirectory>${project.basedir}/../protocol/src/main/proto</sourceDirectory>
               </sourceDirectories>

@@ -25,8 +25,6 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -34,7 +32,6 @@ import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -70,24 +67,23 @@ final class JobRunCommands {
         this.runs = runs;
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(
                 JobRunDescriptors.RUN,
-                        request -> jobStore.with(contents -> start(
-                                contents,
-                                request,
-                                JobTypeRegistry.named(contents, request, Permission.WRITE),
-                                "",
-                                limited(request, PAYLOAD, PAYLOAD_BYTES_MAX))),
-                JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)),
-                JobRunDescriptors.LIST_RUNS, this::list,
-                JobRunDescriptors.GET_RUN, request -> jobStore.with(contents -> get(contents, request)));
+                request -> jobStore.with(contents -> start(
+                        contents,
+                        request,
+                        JobTypeRegistry.named(contents, request, Permission.WRITE),
+                        "",
+                        limited(request, PAYLOAD, PAYLOAD_BYTES_MAX))));
+        handlers.add(JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)));
+        handlers.add(JobRunDescriptors.LIST_RUNS, this::list);
+        handlers.add(JobRunDescriptors.GET_RUN, request -> jobStore.with(contents -> get(contents, request)));
     }
 
     /** An argument of any type; an empty object if the request does not have it. */
     static JsonNode limited(ExtensionRequest request, Field field, int bytesMax) {
-        JsonNode value =
-                request.has(field) ? request.arguments().path(field.name()) : SnakeCaseJson.MAPPER.createObjectNode();
+        JsonNode value = request.has(field) ? request.json(field) : SnakeCaseJson.object();
         if (SnakeCaseJson.write(value).length > bytesMax) {
             throw ExtensionRequest.invalid(field + " has at most " + bytesMax + " bytes as JSON");
         }
@@ -107,7 +103,7 @@ final class JobRunCommands {
                 request.line(CORRELATION_ID, given.isEmpty() ? recipient.requestId() : given),
                 request.line(CAUSATION_ID, recipient.requestId()),
                 recipient);
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         long due = now + request.integer(DELAY_MS, 0, 0, DELAY_MAX.toMillis());
         Optional<JobRun> known = contents.find(JobRun.class, id);
         if (known.isPresent()) {
@@ -147,7 +143,7 @@ final class JobRunCommands {
                                 .text("queue", type.queue())
                                 .text("receipt", receipt)
                                 .integer("lease_ms", type.timeoutMs())));
-        StoredMessage message = runs.peek(type, ProjectRooms.part(receipt, 0))
+        StoredMessage message = runs.peek(type, Long.parseLong(receipt, 0, receipt.indexOf('-'), 10))
                 .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
                 .message();
         if (JobRunHistory.of(contents, type, message).isEmpty() && runs.freeRuns(contents, type) <= 0) {

@@ -10,6 +10,7 @@ import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.StorageTrait;
@@ -17,20 +18,18 @@ import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.jobs.descriptor.JobScheduleDescriptors;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.LogAnalysis;
+import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Jobs and their schedules. Stateless. */
 public final class JobsExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
-        return Stream.of(JobTypeDescriptors.ALL, JobRunDescriptors.ALL, JobScheduleDescriptors.ALL)
-                .flatMap(List::stream)
-                .toList();
+        return CommandGroup.commandsOf(JobTypeDescriptors.ALL, JobRunDescriptors.ALL, JobScheduleDescriptors.ALL);
     }
 
     @Override
@@ -49,7 +48,7 @@ public final class JobsExtension implements Extension {
     }
 
     @Override
-    public ExtensionService newService(ExtensionContext context) {
+    public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
         LogAnalysis logs = context.get(LogAnalysis.class);
         return new JobService(
                 logs.store(),
@@ -57,6 +56,7 @@ public final class JobsExtension implements Extension {
                 context.get(JobCounters.class),
                 context.get(OutboundTransport.class),
                 context.get(CompletionNotifier.class),
-                new JobService.Parts(context.get(RequestRollupJob.class), logs.projects()::removeIf));
+                new JobService.Parts(context.get(RequestRollupJob.class), logs.projects()::removeIf),
+                handlers);
     }
 }

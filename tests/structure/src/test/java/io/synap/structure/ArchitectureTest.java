@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 final class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .withImportOption(location -> !location.contains("/raft/v1/")) // generated
             .importPackages("io.synap");
 
     /** WebSockets, server-sent events and MCP are opened over HTTP, so they know it; it does not know them. */
@@ -194,6 +195,18 @@ final class ArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.vertx..", "io.netty..", "com.hazelcast..")
                 .because("ports are stated where they are needed and filled in by the server")
+                .check(CLASSES.that(not(VERTX_MIDDLEWARE)));
+    }
+
+    @Test
+    void onePackageOfTheServerUsesVertxInternals() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.synap.server.core.socket")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.vertx..internal..", "io.vertx..impl..")
+                .because("any Vert.x release may change them")
                 .check(CLASSES.that(not(VERTX_MIDDLEWARE)));
     }
 

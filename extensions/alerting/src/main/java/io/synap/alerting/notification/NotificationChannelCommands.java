@@ -12,7 +12,6 @@ import static io.synap.logs.descriptor.LogFields.ID;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.queue.QueueStats;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -20,11 +19,10 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -69,19 +67,15 @@ final class NotificationChannelCommands {
         this.users = users;
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                Map.entry(
-                        NotificationDescriptors.CREATE_CHANNEL,
-                        request -> catalogue.exclusively(() -> create(request))),
-                Map.entry(NotificationDescriptors.LIST_CHANNELS, this::list),
-                Map.entry(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(json(named(request)))),
-                Map.entry(
-                        NotificationDescriptors.UPDATE_CHANNEL,
-                        request -> catalogue.exclusively(() -> ExtensionReply.of(json(save(named(request), request))))),
-                Map.entry(
-                        NotificationDescriptors.DELETE_CHANNEL,
-                        request -> catalogue.exclusively(() -> delete(named(request)))));
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(NotificationDescriptors.CREATE_CHANNEL, request -> catalogue.exclusively(() -> create(request)));
+        handlers.add(NotificationDescriptors.LIST_CHANNELS, this::list);
+        handlers.add(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(json(named(request))));
+        handlers.add(
+                NotificationDescriptors.UPDATE_CHANNEL,
+                request -> catalogue.exclusively(() -> ExtensionReply.of(json(save(named(request), request)))));
+        handlers.add(
+                NotificationDescriptors.DELETE_CHANNEL, request -> catalogue.exclusively(() -> delete(named(request))));
     }
 
     private NotificationChannel named(ExtensionRequest request) {
@@ -98,7 +92,7 @@ final class NotificationChannelCommands {
         }
         String secret =
                 type.equals(NotificationChannel.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         ObjectNode json = json(save(
                 new NotificationChannel(request.project(), id, type, "", "", secret, List.of(), 12, 5_000, now),
                 request));
@@ -138,15 +132,15 @@ final class NotificationChannelCommands {
 
     private void openRoom(ExtensionRequest.Caller caller, String room) {
         caller.requireTargetRoom(Permission.WRITE, room);
-        BlockingRooms<String> rooms = store.client().rooms().blocking();
-        if (!ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.info(room))) {
+        RoomHandle target = new RoomHandle(store.client(), room);
+        if (target.infoIfExists().isEmpty()) {
             caller.requireTargetRoom(Permission.CONFIGURE, room);
-            rooms.getOrCreate(room, RoomSettings.unchanged().keepEvents(ROOM_EVENTS));
+            target.getOrCreate(RoomSettings.unchanged().keepEvents(ROOM_EVENTS));
         }
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        String project = catalogue.project(request.project()).id();
+        String project = store.projectId(request);
         return FIELDS.answer(request, catalogue.list(NotificationChannel.KIND, project).stream(), this::json);
     }
 
@@ -158,18 +152,17 @@ final class NotificationChannelCommands {
                     "the rule '" + rules.getFirst() + "' uses the channel; change or delete the rules first");
         }
         channels.remove(channel);
-        return ExtensionReply.of(Map.of("id", channel.id(), "deleted", true));
+        return ExtensionReply.deleted(channel.id());
     }
 
     private ObjectNode json(NotificationChannel channel) {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("project", channel.project())
                 .put("id", channel.id())
                 .put("type", channel.type());
         switch (channel.type()) {
             case NotificationChannel.WEBHOOK -> json.put("url", WebhookClient.shown(channel.url()));
-            case NotificationChannel.EMAIL -> json.set("to", SnakeCaseJson.MAPPER.valueToTree(channel.to()));
+            case NotificationChannel.EMAIL -> json.set("to", SnakeCaseJson.tree(channel.to()));
             default -> json.put("room", channel.room());
         }
         channels.restoreQueue(channel.project(), channel.id());

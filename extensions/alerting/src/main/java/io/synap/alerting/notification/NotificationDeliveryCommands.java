@@ -16,10 +16,9 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -69,15 +68,14 @@ final class NotificationDeliveryCommands {
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                Map.entry(NotificationDescriptors.TEST_CHANNEL, request -> test(named(request))),
-                Map.entry(NotificationDescriptors.LIST_DEAD_NOTIFICATIONS, this::list),
-                Map.entry(NotificationDescriptors.REDRIVE_NOTIFICATIONS, this::redrive),
-                Map.entry(NotificationDescriptors.PURGE_DEAD_NOTIFICATIONS, request -> {
-                    NotificationChannel channel = named(request);
-                    return changed(channel, queues.deadLetters().purge(channel.queue()));
-                }));
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(NotificationDescriptors.TEST_CHANNEL, request -> test(named(request)));
+        handlers.add(NotificationDescriptors.LIST_DEAD_NOTIFICATIONS, this::list);
+        handlers.add(NotificationDescriptors.REDRIVE_NOTIFICATIONS, this::redrive);
+        handlers.add(NotificationDescriptors.PURGE_DEAD_NOTIFICATIONS, request -> {
+            NotificationChannel channel = named(request);
+            return changed(channel, queues.deadLetters().purge(channel.queue()));
+        });
     }
 
     private NotificationChannel named(ExtensionRequest request) {
@@ -87,7 +85,7 @@ final class NotificationDeliveryCommands {
     }
 
     private ExtensionReply test(NotificationChannel channel) throws InterruptedIOException {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         AlertOrigin origin = new AlertOrigin(
                 channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);
         AlertTransition change = new AlertTransition(
@@ -110,7 +108,7 @@ final class NotificationDeliveryCommands {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
-        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode().put("id", example.id());
+        ObjectNode json = SnakeCaseJson.object().put("id", example.id());
         json.put("status", attempt.isEmpty() ? "waiting" : "delivered");
         attempt.map(ChannelDeliveryWorker.Attempt::error)
                 .ifPresent(error -> json.put("status", "failed").put("error", error));
@@ -120,23 +118,20 @@ final class NotificationDeliveryCommands {
     private Stream<Letter> letters(NotificationChannel channel) {
         Function<Optional<String>, DeadLetterPage> read =
                 cursor -> queues.deadLetters().list(channel.queue(), DeadLetterFilter.all(), PAGE_LETTERS, cursor);
-        return Stream.iterate(
-                        Optional.of(read.apply(Optional.empty())),
-                        Optional::isPresent,
-                        page -> page.map(DeadLetterPage::cursor)
-                                .filter(Optional::isPresent)
-                                .map(read))
-                .flatMap(page -> page.orElseThrow().letters().stream())
+        return StorageCalls.pages(
+                        read.apply(Optional.empty()),
+                        page -> page.cursor().map(Optional::of).map(read))
+                .flatMap(page -> page.letters().stream())
                 .map(Letter::of);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         NotificationChannel channel = named(request);
         return FIELDS.answer(request, letters(channel), letter -> {
-            ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(letter);
+            ObjectNode json = SnakeCaseJson.object(letter);
             json.put("message_id", Long.toString(letter.messageId()));
             // Another request can have redriven it.
-            ProjectRooms.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {
+            StorageCalls.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {
                 byte[] body = queues.deadLetters()
                         .get(channel.queue(), letter.messageId())
                         .payload();

@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Overflow;
@@ -7,7 +8,9 @@ import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.transport.Durability;
+import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
@@ -19,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** The channels of all projects with their queues. It delivers while this server may write. Thread-safe. */
 public final class NotificationDispatcher {
@@ -49,6 +53,20 @@ public final class NotificationDispatcher {
                 store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
         this.sender = new NotificationSender(rooms::publish, settings, outboundTransport, store.clock());
         this.queues = store.client().queues(Codec.bytes()).blocking();
+    }
+
+    /**
+     * Adds the commands on channels, silences and the history.
+     *
+     * @param users gives the ids of the rules of a project that notify a channel
+     */
+    public void register(ExtensionHandler.Registry handlers, BiFunction<String, String, List<String>> users) {
+        new NotificationChannelCommands(store, this, users).register(handlers);
+        new NotificationDeliveryCommands(store, this).register(handlers);
+        new AlertSilenceCommands(store).register(handlers);
+        handlers.add(
+                NotificationDescriptors.ALERT_HISTORY,
+                request -> AlertHistory.list(store.rooms(request.project()), request));
     }
 
     public void start() {
@@ -103,7 +121,7 @@ public final class NotificationDispatcher {
             byte[] body = SnakeCaseJson.write(notification);
             for (String id : origin.channels()) {
                 restoreQueue(origin.project(), id);
-                if (ProjectRooms.unless(
+                if (StorageCalls.unless(
                         ErrorCode.QUEUE_NOT_FOUND,
                         () -> queues.publish(NotificationChannel.queue(origin.project(), id), body, options))) {
                     deliveryWorker(origin.project(), id).wake();
@@ -120,10 +138,7 @@ public final class NotificationDispatcher {
     }
 
     NotificationChannel find(String project, String id) {
-        return catalogue
-                .find(NotificationChannel.KIND, catalogue.project(project).id(), id)
-                .orElseThrow(() ->
-                        new SynapException(ErrorCode.CHANNEL_NOT_FOUND, "the project has no channel '" + id + "'"));
+        return catalogue.get(NotificationChannel.KIND, project, id, ErrorCode.CHANNEL_NOT_FOUND);
     }
 
     /** @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT */
@@ -149,12 +164,10 @@ public final class NotificationDispatcher {
 
     /** Creates the queue of a channel again if a client has deleted it. */
     void restoreQueue(String project, String id) {
-        if (!ProjectRooms.unless(
+        if (!StorageCalls.unless(
                 ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queue(project, id)))) {
-            var _ = catalogue.exclusively(() -> {
-                catalogue.find(NotificationChannel.KIND, project, id).ifPresent(this::save);
-                return true;
-            });
+            catalogue.runExclusively(
+                    () -> catalogue.find(NotificationChannel.KIND, project, id).ifPresent(this::save));
         }
     }
 
@@ -163,10 +176,9 @@ public final class NotificationDispatcher {
             Optional.ofNullable(deliveryWorkers.remove(channel.queue())).ifPresent(ChannelDeliveryWorker::close);
         }
         // Between the two steps, restoreQueue would create a queue that nothing deletes.
-        var _ = catalogue.exclusively(() -> {
-            ProjectRooms.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
+        catalogue.runExclusively(() -> {
+            StorageCalls.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
             catalogue.remove(NotificationChannel.KIND, channel.project(), channel.id());
-            return true;
         });
     }
 

@@ -10,7 +10,6 @@ import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -20,9 +19,7 @@ import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -92,31 +89,26 @@ final class AlertRuleCommands {
         this.channels = channels;
     }
 
-    Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.ofEntries(
-                Map.entry(AlertRuleDescriptors.CREATE_ALERT_RULE, request -> save(request, () -> unused(request))),
-                Map.entry(
-                        AlertRuleDescriptors.LIST_ALERT_RULES,
-                        request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json)),
-                Map.entry(AlertRuleDescriptors.GET_ALERT_RULE, request -> show(named(request))),
-                Map.entry(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> named(request))),
-                Map.entry(AlertRuleDescriptors.DELETE_ALERT_RULE, this::delete),
-                Map.entry(AlertRuleDescriptors.TRY_ALERT_RULE, this::dryRun),
-                Map.entry(AlertRuleDescriptors.LIST_ALERTS, this::active));
+    void register(ExtensionHandler.Registry handlers) {
+        handlers.add(AlertRuleDescriptors.CREATE_ALERT_RULE, request -> save(request, () -> unused(request)));
+        handlers.add(
+                AlertRuleDescriptors.LIST_ALERT_RULES,
+                request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json));
+        handlers.add(AlertRuleDescriptors.GET_ALERT_RULE, request -> show(named(request)));
+        handlers.add(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> named(request)));
+        handlers.add(AlertRuleDescriptors.DELETE_ALERT_RULE, this::delete);
+        handlers.add(AlertRuleDescriptors.TRY_ALERT_RULE, this::dryRun);
+        handlers.add(AlertRuleDescriptors.LIST_ALERTS, this::active);
     }
 
     private AlertRule named(ExtensionRequest request) {
-        String id = request.text(ID);
-        return catalogue
-                .find(AlertRule.KIND, catalogue.project(request.project()).id(), id)
-                .orElseThrow(
-                        () -> new SynapException(ErrorCode.RULE_NOT_FOUND, "the project has no rule '" + id + "'"));
+        return catalogue.get(AlertRule.KIND, request.project(), request.text(ID), ErrorCode.RULE_NOT_FOUND);
     }
 
     private AlertRule unused(ExtensionRequest request) {
         String id = LogProjectStore.checkId("rule", request.text(ID));
         AlertArgumentParser.checkFree(catalogue, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
-        return AlertRule.blank(request, id, store.clock().millis());
+        return AlertRule.blank(request, id, store.nowMillis());
     }
 
     /** It can read all patterns, so it must not hold up the metadata store. */
@@ -133,10 +125,8 @@ final class AlertRuleCommands {
             request.caller().requireMetrics();
         }
         ProjectRooms rooms = store.rooms(request.project());
-        AlertRule rule = before.with(
-                request,
-                store.clock().millis(),
-                rooms.rooms().info(rooms.records()).nextOffset());
+        AlertRule rule =
+                before.with(request, store.nowMillis(), rooms.records().info().nextOffset());
         rule.origin().channels().forEach(id -> channels.require(request.project(), id));
         if (!rule.trigger().type().readsRecords()) {
             var _ = alerts.condition(rule);
@@ -150,12 +140,7 @@ final class AlertRuleCommands {
         try {
             saved = catalogue.exclusively(() -> {
                 AlertRule rule = changed(before.get(), request);
-                store.client()
-                        .rooms()
-                        .blocking()
-                        .getOrCreate(
-                                AlertRuleState.room(request.project()),
-                                RoomSettings.unchanged().compactByKey(true));
+                AlertRuleState.table(store, request.project()).create();
                 catalogue.put(AlertRule.KIND, request.project(), rule.id(), rule);
                 return rule;
             });
@@ -172,7 +157,7 @@ final class AlertRuleCommands {
         AlertRule rule = named(request);
         catalogue.remove(AlertRule.KIND, request.project(), rule.id());
         alerts.changed(request.project());
-        return ExtensionReply.of(Map.of("id", rule.id(), "deleted", true));
+        return ExtensionReply.deleted(rule.id());
     }
 
     private ExtensionReply dryRun(ExtensionRequest request) {
@@ -180,9 +165,7 @@ final class AlertRuleCommands {
         // With a type the request is a whole rule, as for its creation.
         AlertRule before = request.has(TYPE) || !request.has(ID)
                 ? AlertRule.blank(
-                        request,
-                        LogProjectStore.checkId("rule", request.text(ID, "dry-run")),
-                        store.clock().millis())
+                        request, LogProjectStore.checkId("rule", request.text(ID, "dry-run")), store.nowMillis())
                 : named(request);
         int rules = catalogue.list(AlertRule.KIND, request.project()).size();
         return ExtensionReply.of(AlertDryRun.of(
@@ -231,10 +214,9 @@ final class AlertRuleCommands {
     private static ObjectNode json(Row row) {
         AlertRule rule = row.rule();
         AlertRuleState.Status status = row.status();
-        ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(rule.origin());
+        ObjectNode json = SnakeCaseJson.object(rule.origin());
         json.put("type", rule.trigger().type().text())
-                .setAll(SnakeCaseJson.MAPPER
-                        .<ObjectNode>valueToTree(rule.trigger())
+                .setAll(SnakeCaseJson.object(rule.trigger())
                         .retain(rule.trigger().type().arguments()));
         json.put("interval_ms", rule.intervalMs())
                 .put("enabled", rule.enabled())

@@ -12,9 +12,7 @@ import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.request.HttpCapture;
 import io.synap.monitoring.request.RequestCounters;
-import io.synap.protocol.command.CommandSpec;
 import java.io.IOException;
-import java.util.Map;
 import java.util.function.BiConsumer;
 
 /** The commands that ingest request records. They share the heap budget with log ingestion. Thread-safe. */
@@ -38,20 +36,17 @@ public final class RequestIngestCommands {
         this.captures = captures;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                RequestRecordDescriptors.PUSH,
-                this::push,
-                RequestRecordDescriptors.OTLP,
-                LogLineIngestCommands.refusing(new OtlpLogsProtocol(), this::traces));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(RequestRecordDescriptors.PUSH, this::push);
+        handlers.add(
+                RequestRecordDescriptors.OTLP, LogLineIngestCommands.refusing(new OtlpLogsProtocol(), this::traces));
     }
 
     private ExtensionReply push(ExtensionRequest request) throws IOException {
         return ExtensionReply.of(receive(
                 request,
                 "http",
-                (body, shipment) -> new RequestRecordJsonDecoder(
-                                shipment, geography, store.clock().millis())
+                (body, shipment) -> new RequestRecordJsonDecoder(shipment, geography, store.nowMillis())
                         .read(IngestTextDecoder.contentType(request), body)));
     }
 
@@ -59,8 +54,7 @@ public final class RequestIngestCommands {
         RequestIngestBatch.Receipt receipt = receive(
                 request,
                 "otlp",
-                (body, shipment) -> new OtlpSpanDecoder(
-                                shipment, geography, store.clock().millis())
+                (body, shipment) -> new OtlpSpanDecoder(shipment, geography, store.nowMillis())
                         .read(OtlpLogsProtocol.export(request, body)));
         String message = receipt.rejected() == 0
                 ? ""

@@ -1,6 +1,5 @@
 package io.synap.monitoring.replay;
 
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.monitoring.descriptor.ReplayDescriptors.ID;
 import static io.synap.monitoring.descriptor.ReplayDescriptors.ORDER_BY;
 import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
@@ -12,11 +11,8 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.monitoring.descriptor.ReplayDescriptors;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -24,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** Lists, shows, deletes and replays snapshots, and sets which a project keeps. Thread-safe. */
 public final class RequestReplayCommands {
@@ -47,16 +42,16 @@ public final class RequestReplayCommands {
         this.replayer = new RequestReplayer(settings, outboundTransport);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                ReplayDescriptors.LIST, this::list,
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(ReplayDescriptors.LIST, this::list);
+        handlers.add(
                 ReplayDescriptors.GET,
-                        request -> ExtensionReply.of(
-                                snapshots.get(id(request, Permission.READ)).json()),
-                ReplayDescriptors.DELETE, this::delete,
-                ReplayDescriptors.SEND, this::send,
-                ReplayDescriptors.GET_SETTINGS, request -> settings(request.project()),
-                ReplayDescriptors.CONFIGURE_COMMAND, this::configure);
+                request -> ExtensionReply.of(
+                        snapshots.get(id(request, Permission.READ)).json()));
+        handlers.add(ReplayDescriptors.DELETE, this::delete);
+        handlers.add(ReplayDescriptors.SEND, this::send);
+        handlers.add(ReplayDescriptors.GET_SETTINGS, request -> settings(request.project()));
+        handlers.add(ReplayDescriptors.CONFIGURE_COMMAND, this::configure);
     }
 
     private static String id(ExtensionRequest request, Permission right) {
@@ -65,11 +60,7 @@ public final class RequestReplayCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        Stream<LogProjectDefinition> projects = request.has(PROJECT)
-                ? Stream.of(store.catalogue().project(request.project()))
-                : store.catalogue().list(MetadataStore.PROJECTS).stream()
-                        .filter(each ->
-                                each.deletedMillis() == 0 && request.caller().may(Permission.READ, each.id()));
+        List<String> projects = store.readableProjects(request);
         if (List.of("query", "body", "response_body").contains(request.text(ORDER_BY, ""))) {
             throw ExtensionRequest.invalid("snapshots cannot be ordered by their query or their bodies");
         }
@@ -78,10 +69,8 @@ public final class RequestReplayCommands {
         ObjectNode paging = request.arguments().deepCopy().retain("order_by", "order", "limit", "offset", "cursor");
         try (ListHeap heap = new ListHeap(request)) {
             return RequestSnapshot.FIELDS.answer(
-                    new ExtensionRequest(paging, request.headers(), request.body(), request.caller(), request.heap()),
-                    projects.flatMap(project -> snapshots.all(project.id()))
-                            .filter(filter)
-                            .map(heap::keep),
+                    request.with(paging),
+                    projects.stream().flatMap(snapshots::all).filter(filter).map(heap::keep),
                     RequestSnapshot::summary);
         }
     }
@@ -120,8 +109,7 @@ public final class RequestReplayCommands {
         String id = id(request, Permission.CONFIGURE);
         snapshots.remove(id);
         request.caller().audit("replay.deleted", Map.of("project", RequestSnapshotStore.projectOf(id), "snapshot", id));
-        return ExtensionReply.of(
-                SnakeCaseJson.MAPPER.createObjectNode().put("id", id).put("deleted", true));
+        return ExtensionReply.deleted(id);
     }
 
     private ExtensionReply send(ExtensionRequest request) {
@@ -158,22 +146,18 @@ public final class RequestReplayCommands {
                 var _ = new ReplayTargetAllowlist(settings).base(request.text(TARGET));
             }
         }
-        var _ = store.catalogue().exclusively(() -> {
-            RequestCapturePolicy policy = RequestCapturePolicy.of(
-                            store, store.catalogue().project(project).id())
-                    .changed(request);
+        store.catalogue().addToProject(project, () -> {
+            RequestCapturePolicy policy =
+                    RequestCapturePolicy.of(store, project).changed(request);
             store.catalogue().put(RequestCapturePolicy.KIND, project, "", policy);
-            return policy;
         });
         return settings(project);
     }
 
     private ExtensionReply settings(String project) {
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return ExtensionReply.of(SnakeCaseJson.object()
                 .put("project", project)
-                .<ObjectNode>setAll(
-                        SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(RequestCapturePolicy.of(store, project)))
+                .<ObjectNode>setAll(SnakeCaseJson.object(RequestCapturePolicy.of(store, project)))
                 .set("statistics", snapshots.statistics(project)));
     }
 }

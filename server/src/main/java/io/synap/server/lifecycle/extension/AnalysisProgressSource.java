@@ -1,10 +1,10 @@
 package io.synap.server.lifecycle.extension;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.server.core.dispatch.CommandCall;
@@ -12,15 +12,14 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
-import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.util.List;
 
 /** Opens subscriptions to the progress of analyses. Confined to one event loop. */
-public final class AnalysisProgressSource implements SubscriptionSource {
-    private static final String COMMAND = "logs.subscribe_analyses";
+public final class AnalysisProgressSource implements ExtensionSubscriptionSource {
+    private static final CommandSpec COMMAND = AnalysisDescriptors.SUBSCRIBE_ANALYSES;
     private static final FieldSchema ARGUMENTS = AnalysisDescriptors.PROGRESS_QUERY;
 
     private final ExtensionHost service;
@@ -41,15 +40,9 @@ public final class AnalysisProgressSource implements SubscriptionSource {
     }
 
     @Override
-    public long shards(RequestParameters arguments) {
-        return 1L << ExtensionHost.SHARD;
-    }
-
-    @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         service.ensureEnabled();
-        ObjectNode given = JsonNodeFactory.instance.objectNode();
-        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, given);
+        ObjectNode given = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
         RequestParameters arguments = JsonObjectReader.of(given);
         String project = arguments.textOrNull("project");
         String text = arguments.textOrNull("analysis_id");

@@ -72,14 +72,13 @@ public final class ExtensionDispatcher {
         for (CommandSpec command : ExtensionRegistry.commands()) {
             // Subscriptions have their handlers on the event loop.
             if (command.isNamed() && !SUBSCRIPTIONS.contains(command)) {
-                commands.add(command.name(), call -> byName(command, call));
+                commands.add(command, call -> byName(command, call));
             }
         }
     }
 
     private void byName(CommandSpec command, CommandCall call) {
-        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-        copy(call.payload(), command.takes(), arguments);
+        ObjectNode arguments = copy(call.payload(), command.takes());
         if (call.out().isBinary()) {
             Function<ExtensionReply, Object> plain =
                     reply -> SnakeCaseJson.MAPPER.convertValue(json(reply), Object.class);
@@ -102,13 +101,15 @@ public final class ExtensionDispatcher {
     }
 
     /** Copies the fields that a command takes. */
-    public static void copy(JsonObjectReader given, FieldSchema takes, ObjectNode arguments) {
+    static ObjectNode copy(JsonObjectReader given, FieldSchema takes) {
+        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         for (String name : given.names()) {
             if (takes.knows(name)) {
                 JsonNode value = given.any(name);
                 arguments.set(name, value.isBinary() ? arguments.textNode(given.text(name)) : value);
             }
         }
+        return arguments;
     }
 
     private static JsonNode json(ExtensionReply reply) {

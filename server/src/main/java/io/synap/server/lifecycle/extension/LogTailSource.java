@@ -13,6 +13,7 @@ import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.logs.query.tail.TailCursor;
 import io.synap.logs.store.ProjectRooms;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -22,13 +23,11 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
-import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -36,9 +35,9 @@ import java.util.List;
 import java.util.Set;
 
 /** Opens live tails of projects. The start is fixed here, so a tail misses nothing after its answer. Confined to one event loop. */
-public final class LogTailSource implements SubscriptionSource {
+public final class LogTailSource implements ExtensionSubscriptionSource {
 
-    private static final String COMMAND = "logs.subscribe";
+    private static final CommandSpec COMMAND = LogSearchDescriptors.SUBSCRIBE;
     private static final FieldSchema ARGUMENTS = LogSearchDescriptors.TAIL_QUERY;
 
     private static final FieldSchema ALL_QUERY = FieldSchema.of(ExtensionFields.PROJECT.optional(), ARGUMENTS);
@@ -56,7 +55,7 @@ public final class LogTailSource implements SubscriptionSource {
         this.rooms = rooms;
         this.access = access;
         commands.add(COMMAND, call -> call.live().subscribe(call, this))
-                .add("logs.unsubscribe", UnsubscribeHandlers::leave);
+                .add(LogSearchDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::leave);
     }
 
     public List<SubscriptionRoute> livePaths() {
@@ -76,18 +75,12 @@ public final class LogTailSource implements SubscriptionSource {
     }
 
     @Override
-    public long shards(RequestParameters arguments) {
-        return 1L << ExtensionHost.SHARD;
-    }
-
-    @Override
     public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
         service.ensureEnabled();
         call.name(0, name, "project");
         String project = new String(name.toArray(), StandardCharsets.UTF_8);
         ExtensionCaller.require(call.identity(), Permission.READ, project);
-        ObjectNode filters = JsonNodeFactory.instance.objectNode();
-        ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
+        ObjectNode filters = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
         return open(project, filters, true, sink);
     }
 
@@ -117,11 +110,7 @@ public final class LogTailSource implements SubscriptionSource {
     }
 
     /** The tail of all projects, or of the one in the query. */
-    private final class ForAll implements SubscriptionSource {
-        @Override
-        public long shards(RequestParameters arguments) {
-            return LogTailSource.this.shards(arguments);
-        }
+    private final class ForAll implements ExtensionSubscriptionSource {
 
         @Override
         public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
@@ -129,8 +118,7 @@ public final class LogTailSource implements SubscriptionSource {
                 return LogTailSource.this.open(call, sink);
             }
             service.ensureEnabled();
-            ObjectNode filters = JsonNodeFactory.instance.objectNode();
-            ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS, filters);
+            ObjectNode filters = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
             if (filters.has("cursor")) {
                 throw JsonObjectReader.invalid("only the tail of one project has a cursor; continue with 'from'");
             }
@@ -153,7 +141,7 @@ public final class LogTailSource implements SubscriptionSource {
     }
 
     /** The tail of Loki's API. */
-    private final class ForLoki implements SubscriptionSource {
+    private final class ForLoki implements ExtensionSubscriptionSource {
         private final boolean inPath;
 
         ForLoki(boolean inPath) {
@@ -168,17 +156,11 @@ public final class LogTailSource implements SubscriptionSource {
         }
 
         @Override
-        public long shards(RequestParameters arguments) {
-            return LogTailSource.this.shards(arguments);
-        }
-
-        @Override
         public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
             service.ensureEnabled();
             String project = project(call);
             ExtensionCaller.require(call.identity(), Permission.READ, project);
-            ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-            ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS, arguments);
+            ObjectNode arguments = ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS);
             LokiTail request = new LokiTail(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());
             ObjectNode none = arguments.objectNode();
             StreamHandlerRegistry.Start found = start(project, none);

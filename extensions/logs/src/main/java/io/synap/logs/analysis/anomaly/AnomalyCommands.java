@@ -15,11 +15,9 @@ import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,8 +35,8 @@ public final class AnomalyCommands {
         this.calculations = calculations;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(FindingDescriptors.FIND_ANOMALIES, calculations.handler(this::find));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(FindingDescriptors.FIND_ANOMALIES, calculations.handler(this::find));
     }
 
     private ObjectNode find(ExtensionRequest request, Duration time) {
@@ -54,7 +52,7 @@ public final class AnomalyCommands {
                 ZoneId.of(store.catalogue().project(request.project()).timeZone()),
                 request.time(FINDING_FROM, Long.MIN_VALUE),
                 // Nothing is missing in the future.
-                to > store.clock().millis() ? Long.MAX_VALUE : to,
+                to > store.nowMillis() ? Long.MAX_VALUE : to,
                 FullScanRunner.limit(request));
         long history = request.integer(HISTORY_MS, HISTORY_MILLIS, 0, 366 * DetectionWindows.DAY_MILLIS);
         ObjectNode filters = request.arguments().deepCopy();
@@ -71,7 +69,7 @@ public final class AnomalyCommands {
 
     private static Set<Kind> kinds(ExtensionRequest request) {
         Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-        for (String text : FullScanRunner.texts(request, KINDS, Kind.values().length)) {
+        for (String text : request.list(KINDS, Kind.values().length)) {
             kinds.add(Stream.of(Kind.values())
                     .filter(each -> each.text().equals(text))
                     .findFirst()

@@ -25,7 +25,6 @@ import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -70,26 +69,26 @@ public final class ClassificationCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                ClassificationDescriptors.GET_RULES, request -> shown(storedRules(request)),
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(ClassificationDescriptors.GET_RULES, request -> shown(storedRules(request)));
+        handlers.add(
                 ClassificationDescriptors.SET_RULES,
-                        request -> setRules(
-                                request,
-                                sentRules(request)
-                                        .orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))),
+                request -> setRules(
+                        request,
+                        sentRules(request).orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))));
+        handlers.add(
                 ClassificationDescriptors.GET_RULES_FILE,
-                        request -> new ExtensionReply.Bytes(
-                                200,
-                                Map.of("Content-Type", "application/yaml"),
-                                StandardCharsets.UTF_8.encode(storedRules(request))),
-                ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, file(request)),
-                ClassificationDescriptors.CLASSIFY, this::classify,
-                ClassificationDescriptors.CORRECT_PATTERN, this::correct,
-                ClassificationDescriptors.UNDO_CORRECTION, this::undo,
+                request -> new ExtensionReply.Bytes(
+                        200,
+                        Map.of("Content-Type", "application/yaml"),
+                        StandardCharsets.UTF_8.encode(storedRules(request))));
+        handlers.add(ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, file(request)));
+        handlers.add(ClassificationDescriptors.CLASSIFY, this::classify);
+        handlers.add(ClassificationDescriptors.CORRECT_PATTERN, this::correct);
+        handlers.add(ClassificationDescriptors.UNDO_CORRECTION, this::undo);
+        handlers.add(
                 ClassificationDescriptors.LIST_CORRECTIONS,
-                        request ->
-                                CORRECTIONS.answer(request, room(request).read().corrections().stream(), each -> each));
+                request -> CORRECTIONS.answer(request, room(request).read().corrections().stream(), each -> each));
     }
 
     private ClassificationRuleStore room(ExtensionRequest request) {
@@ -102,9 +101,8 @@ public final class ClassificationCommands {
     }
 
     private static ExtensionReply shown(String text) {
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
-                .<ObjectNode>set("rules", SnakeCaseJson.MAPPER.valueToTree(RuleFileParser.read(text)))
+        return ExtensionReply.of(SnakeCaseJson.object()
+                .<ObjectNode>set("rules", SnakeCaseJson.tree(RuleFileParser.read(text)))
                 .put("text", text));
     }
 
@@ -113,7 +111,7 @@ public final class ClassificationCommands {
         if (!request.has(RULES)) {
             return request.has(TEXT) ? Optional.of(request.text(TEXT)) : Optional.empty();
         }
-        JsonNode rules = request.arguments().path(RULES.name());
+        JsonNode rules = request.json(RULES);
         if (request.has(TEXT) || !rules.isArray()) {
             throw ExtensionRequest.invalid("send either rules, as an array, or text");
         }
@@ -156,20 +154,17 @@ public final class ClassificationCommands {
             throw ExtensionRequest.invalid("message must have 1 to " + MESSAGE_CHARS_MAX + " characters");
         }
         ParsedLogEntry entry = new LogStreamParser("")
-                .parse(lines, ZoneOffset.UTC, store.clock().millis()).stream()
+                .parse(lines, ZoneOffset.UTC, store.nowMillis()).stream()
                         .findFirst()
                         .orElseGet(() -> ParsedLogEntry.unparsed(message));
-        String level = request.text(LEVEL, entry.level().text());
-        if (!PatternSummary.LEVELS.contains(level)) {
-            throw ExtensionRequest.invalid("level must be one of " + String.join(", ", PatternSummary.LEVELS));
-        }
+        String level = request.choice(LEVEL, entry.level().text(), PatternSummary.LEVELS);
         ClassificationRuleStore.Content stored = room(request).read();
         PatternClassifier classifier = PatternClassifier.of(
                 new ClassificationRuleStore.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
         String template = new PatternMiner(Long.MAX_VALUE, _ -> {})
                 .add(entry.message(), 0)
                 .template();
-        ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(classifier.classify(template, level, entry.body()));
+        ObjectNode json = SnakeCaseJson.object(classifier.classify(template, level, entry.body()));
         return ExtensionReply.of(json.put("template", template).put("level", level));
     }
 
@@ -185,12 +180,8 @@ public final class ClassificationCommands {
         }
         SampledPattern pattern = pattern(request);
         String id = pattern.summary().id();
-        ClassificationCorrection correction = new ClassificationCorrection(
-                id,
-                pattern.summary().template(),
-                category,
-                severity,
-                store.clock().millis());
+        ClassificationCorrection correction =
+                new ClassificationCorrection(id, pattern.summary().template(), category, severity, store.nowMillis());
         ClassificationRuleStore.Content changed = store.catalogue().exclusively(() -> {
             ClassificationRuleStore room = room(request);
             List<ClassificationCorrection> all = room.read().corrections();

@@ -10,9 +10,7 @@ import io.synap.logs.analysis.anomaly.FullScanRunner;
 import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import java.time.Duration;
-import java.util.Map;
 
 /** Finds the bottlenecks among the records of a project while the caller waits. Thread-safe. */
 public final class BottleneckCommands {
@@ -26,8 +24,8 @@ public final class BottleneckCommands {
         this.calculations = calculations;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(FindingDescriptors.BOTTLENECKS_COMMAND, calculations.handler(this::find));
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(FindingDescriptors.BOTTLENECKS_COMMAND, calculations.handler(this::find));
     }
 
     private ObjectNode find(ExtensionRequest request, Duration time) {
@@ -35,8 +33,6 @@ public final class BottleneckCommands {
         FilteredRecordScan selection = new FilteredRecordScan(store, request.project(), request.arguments());
         BottleneckDetector bottlenecks = new BottleneckDetector(selection.patterns());
         boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, FilteredRecordScan.Progress.within(time));
-        return SnakeCaseJson.MAPPER
-                .<ObjectNode>valueToTree(bottlenecks.result(limit))
-                .put("timed_out", !isComplete);
+        return SnakeCaseJson.object(bottlenecks.result(limit)).put("timed_out", !isComplete);
     }
 }

@@ -9,7 +9,6 @@ import static io.synap.logs.descriptor.PatternDescriptors.VARIABLE;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
-import io.synap.client.room.ReadOptions;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -26,7 +25,6 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectCheckpoint;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.WorkerControlEvent;
-import io.synap.protocol.command.CommandSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -79,15 +77,15 @@ public final class PatternCommands {
         this.classes = new CachingPatternClassifier(store);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                PatternDescriptors.LIST_PATTERNS, this::list,
-                PatternDescriptors.GET_PATTERN, request -> ExtensionReply.of(details(rooms(request), id(request))),
-                PatternDescriptors.UPDATE_PATTERN, this::update,
-                PatternDescriptors.MERGE_PATTERNS, this::merge,
-                PatternDescriptors.SPLIT_PATTERN, this::split,
-                PatternDescriptors.UNDO_SPLIT, request -> edit(request, PatternEdit.undoSplit(id(request))),
-                PatternDescriptors.REMINE, this::remine);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(PatternDescriptors.LIST_PATTERNS, this::list);
+        handlers.add(
+                PatternDescriptors.GET_PATTERN, request -> ExtensionReply.of(details(rooms(request), id(request))));
+        handlers.add(PatternDescriptors.UPDATE_PATTERN, this::update);
+        handlers.add(PatternDescriptors.MERGE_PATTERNS, this::merge);
+        handlers.add(PatternDescriptors.SPLIT_PATTERN, this::split);
+        handlers.add(PatternDescriptors.UNDO_SPLIT, request -> edit(request, PatternEdit.undoSplit(id(request))));
+        handlers.add(PatternDescriptors.REMINE, this::remine);
     }
 
     private ProjectRooms rooms(ExtensionRequest request) {
@@ -126,11 +124,9 @@ public final class PatternCommands {
                 .anyMatch(each ->
                         each.getKey().startsWith("ignored") && !each.getValue().isNull());
         Stream<Classified> rows = new StoredPatternReader(rooms).sampled().map(classes.of(rooms.project()));
-        ExtensionReply reply = FIELDS.answer(
+        ExtensionReply.Value reply = FIELDS.answer(
                 request, rows.filter(each -> asksForIgnored || !each.summary().ignored()), each -> each.toJson(false));
-        ((ExtensionReply.Value) reply)
-                .json()
-                .withObjectProperty("metadata")
+        reply.metadata()
                 .put("evicted_patterns", checkpoint.evictedPatterns())
                 .put("remined_until_ms", reminedUntil(rooms, checkpoint));
         return reply;
@@ -141,31 +137,24 @@ public final class PatternCommands {
         if (checkpoint.remineOffset() < 0) {
             return null;
         }
-        ReadOptions next =
-                ReadOptions.from(From.offset(checkpoint.remineOffset())).limit(1);
-        return rooms.rooms().read(rooms.records(), next).events().stream()
+        return rooms.records()
+                .first(From.offset(checkpoint.remineOffset()))
                 .map(ProjectRooms::receivedMillis)
-                .findFirst()
                 .orElse(null);
     }
 
     private ExtensionReply update(ExtensionRequest request) {
         // A name that is null is removed, as in a JSON merge patch.
-        String name =
-                request.arguments().has(NAME.name()) ? request.text(NAME, "").strip() : null;
+        String name = request.arguments().has(NAME.name()) ? request.name(NAME, NAME_CHARS_MAX) : null;
         if (name == null && !request.has(IGNORED)) {
             throw ExtensionRequest.invalid("name or ignored is missing");
-        }
-        if (name != null && (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl))) {
-            throw ExtensionRequest.invalid(
-                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
         }
         return edit(
                 request, PatternEdit.update(id(request), name, request.has(IGNORED) ? request.flag(IGNORED) : null));
     }
 
     private ExtensionReply merge(ExtensionRequest request) {
-        JsonNode ids = request.arguments().path(IDS.name());
+        JsonNode ids = request.json(IDS);
         if (!ids.isArray()
                 || ids.size() < 2
                 || ids.size() > PatternEdit.PARTS_MAX

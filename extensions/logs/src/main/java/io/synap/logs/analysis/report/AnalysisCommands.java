@@ -26,12 +26,10 @@ import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.AnalysisSettings;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectRooms;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.UnaryOperator;
@@ -60,14 +58,13 @@ public final class AnalysisCommands {
         this.store = store;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                AnalysisDescriptors.START_ANALYSIS, this::accept,
-                AnalysisDescriptors.LIST_ANALYSES, this::list,
-                AnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(shown(find(id(request)))),
-                AnalysisDescriptors.DELETE_ANALYSIS, this::delete,
-                AnalysisDescriptors.COMPARE_ANALYSES, this::compare,
-                AnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(AnalysisDescriptors.START_ANALYSIS, this::accept);
+        handlers.add(AnalysisDescriptors.LIST_ANALYSES, this::list);
+        handlers.add(AnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(shown(find(id(request)))));
+        handlers.add(AnalysisDescriptors.DELETE_ANALYSIS, this::delete);
+        handlers.add(AnalysisDescriptors.COMPARE_ANALYSES, this::compare);
+        handlers.add(AnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
     }
 
     /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
@@ -102,16 +99,12 @@ public final class AnalysisCommands {
         return present;
     }
 
-    private AnalysisStore ledger(String project) {
-        return new AnalysisStore(store, store.rooms(project).project());
-    }
-
     private static AnalysisId id(ExtensionRequest request) {
         return AnalysisId.parse(request.text(ID), request.project());
     }
 
     private AnalysisMetadata find(AnalysisId id) {
-        return ledger(id.project()).get(id);
+        return AnalysisStore.of(store, id.project()).get(id);
     }
 
     private ObjectNode row(AnalysisMetadata analysis) {
@@ -131,11 +124,7 @@ public final class AnalysisCommands {
         // The answer can be a result.
         request.caller().require(Permission.READ, request.project());
         ProjectRooms rooms = store.rooms(request.project());
-        String name = request.text(NAME, "").strip();
-        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(
-                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
-        }
+        String name = request.name(NAME, NAME_CHARS_MAX);
         boolean waits = request.flag(AnalysisDescriptors.WAIT);
         AnalysisScope scope = AnalysisScope.of(request, store);
         RoomInfo backlog = rooms.backlog();
@@ -152,13 +141,7 @@ public final class AnalysisCommands {
             return ExtensionReply.of(200, shown(same.get()).put("cached", true));
         }
         AnalysisMetadata analysis = new AnalysisMetadata(
-                analysisStore.newId().text(),
-                name,
-                scope,
-                inputEnd,
-                store.clock().millis(),
-                AnalysisMetadata.State.NEW,
-                0);
+                analysisStore.newId().text(), name, scope, inputEnd, store.nowMillis(), AnalysisMetadata.State.NEW, 0);
         ActiveAnalysis job = runner().accept(analysis, request.caller().recipient());
         if (waits && waiting.tryAcquire()) {
             try {
@@ -172,7 +155,7 @@ public final class AnalysisCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, request.project());
         AnalysisStore.Use use = analysisStore.use();
         boolean isFirstPage = !request.has(CURSOR) && !request.has(ORDER_BY) && !request.has(ORDER);
         JsonNode page = null;
@@ -208,7 +191,7 @@ public final class AnalysisCommands {
     private JsonNode page(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
         boolean deleted = request.flag(DELETED);
         Stream<AnalysisMetadata> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
-        return ((ExtensionReply.Value) AnalysisMetadata.FIELDS.answer(request, rows, this::row)).json();
+        return AnalysisMetadata.FIELDS.answer(request, rows, this::row).json();
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
@@ -218,9 +201,9 @@ public final class AnalysisCommands {
             throw ExtensionRequest.invalid("hard and cancel_only exclude each other");
         }
         AnalysisId id = id(request);
-        AnalysisStore analysisStore = ledger(id.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, id.project());
         AnalysisRunner present = runner();
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         AnalysisMetadata after = analysisStore
                 .change(id, before -> {
                     if (before.deletedMs() != 0 && !hard) {
@@ -235,8 +218,7 @@ public final class AnalysisCommands {
         if (hard) {
             analysisStore.remove(id);
         }
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return ExtensionReply.of(SnakeCaseJson.object()
                 .put("id", id.text())
                 .put("status", after.status())
                 .put("deleted", hard || after.deletedMs() != 0)
@@ -245,7 +227,7 @@ public final class AnalysisCommands {
 
     private ExtensionReply compare(ExtensionRequest request) {
         AnalysisMetadata later = find(id(request));
-        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, request.project());
         AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
         AnalysisMetadata earlier = request.has(EARLIER)
                 ? find(AnalysisId.parse(request.text(EARLIER), request.project()))
@@ -268,7 +250,7 @@ public final class AnalysisCommands {
         json.set("summary", report.get("summary"));
         json.set("quality", report.get("quality"));
         AnalysisMetadata.State state = analysis.state();
-        long end = analysis.hasEnded() ? state.endedMs() : store.clock().millis();
+        long end = analysis.hasEnded() ? state.endedMs() : store.nowMillis();
         long start = state.startedMs() == 0 ? end : state.startedMs();
         AnalysisMetadata.Outcome outcome = state.outcome();
         json.putObject("performance")

@@ -4,13 +4,11 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -30,10 +28,6 @@ public final class AiGateway {
     public record Message(boolean fromUser, String text) {
         public static Message user(String text) {
             return new Message(true, text);
-        }
-
-        public static Message assistant(String text) {
-            return new Message(false, text);
         }
     }
 
@@ -78,8 +72,8 @@ public final class AiGateway {
         this.choices = new AiProviderRegistry(store, outboundTransport);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return new AiCommands(this, choices).handlers();
+    public void register(ExtensionHandler.Registry handlers) {
+        new AiCommands(this, choices).register(handlers);
     }
 
     /**

@@ -13,11 +13,11 @@ import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.ReportExporter;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -48,16 +48,11 @@ public final class ShareLinkCommands {
                 new ShareLinkRequest.Site(store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                ShareLinkDescriptors.CREATE_SHARE,
-                this::create,
-                ShareLinkDescriptors.LIST_SHARES,
-                this::list,
-                ShareLinkDescriptors.REVOKE_SHARE,
-                this::revoke,
-                ShareLinkDescriptors.OPEN_SHARE,
-                this::open);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(ShareLinkDescriptors.CREATE_SHARE, this::create);
+        handlers.add(ShareLinkDescriptors.LIST_SHARES, this::list);
+        handlers.add(ShareLinkDescriptors.REVOKE_SHARE, this::revoke);
+        handlers.add(ShareLinkDescriptors.OPEN_SHARE, this::open);
     }
 
     /** Removes the links of a project that is deleted. */
@@ -79,9 +74,7 @@ public final class ShareLinkCommands {
                 .text("name", ShareLink::name)
                 .ranked(
                         "status",
-                        Stream.of(ShareLink.Status.values())
-                                .map(ShareLink.Status::text)
-                                .toList(),
+                        LowerCaseEnum.texts(ShareLink.Status.values()),
                         link -> link.status(now.getAsLong()).text())
                 .text("created_by", ShareLink::createdBy)
                 .integer("views", ShareLink::views)
@@ -95,18 +88,14 @@ public final class ShareLinkCommands {
         // The link would show what its creator may not see.
         request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
-        String name = request.text(NAME, "").strip();
-        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(
-                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
-        }
+        String name = request.name(NAME, NAME_CHARS_MAX);
         long life = life(request);
         long maxViews = request.integer(MAX_VIEWS, 0);
         boolean redacted = !request.has(REDACT) || request.flag(REDACT);
         CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(ANALYSIS_ID));
         String passwordHash = request.has(PASSWORD) ? hash(request.text(PASSWORD)) : "";
         ShareLinkToken token = ShareLinkToken.random();
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         ShareLink link = new ShareLink(
                 token.id(),
                 analysis.project(),
@@ -167,14 +156,14 @@ public final class ShareLinkCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        long now = store.clock().millis();
-        String project = store.catalogue().project(request.project()).id();
+        long now = store.nowMillis();
+        String project = store.projectId(request);
         return fields(() -> now).answer(request, links.of(project), link -> link.json(now));
     }
 
     /** Also in a project that is deleted, whose links would work again when it is restored. */
     private ExtensionReply revoke(ExtensionRequest request) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         ShareLink link = links.find(request.text(ID))
                 .filter(found -> found.project().equals(request.project()))
                 .flatMap(found -> links.change(found.id(), present -> present.revoked(now)))

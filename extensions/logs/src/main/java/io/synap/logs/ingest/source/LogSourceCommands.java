@@ -15,7 +15,6 @@ import io.synap.logs.descriptor.LogSourceDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.logs.store.LogSourceProgress;
-import io.synap.protocol.command.CommandSpec;
 import java.util.Map;
 import java.util.UUID;
 
@@ -49,18 +48,15 @@ public final class LogSourceCommands {
         this.sources = sources;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                LogSourceDescriptors.CREATE_SOURCE,
-                this::create,
-                LogSourceDescriptors.LIST_SOURCES,
-                this::list,
-                LogSourceDescriptors.GET_SOURCE,
-                this::get,
-                LogSourceDescriptors.STOP_SOURCE,
-                request -> show(sources.stop(request.project(), request.text(ID))),
-                LogSourceDescriptors.START_SOURCE,
-                request -> show(sources.start(request.project(), request.text(ID))),
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogSourceDescriptors.CREATE_SOURCE, this::create);
+        handlers.add(LogSourceDescriptors.LIST_SOURCES, this::list);
+        handlers.add(LogSourceDescriptors.GET_SOURCE, this::get);
+        handlers.add(
+                LogSourceDescriptors.STOP_SOURCE, request -> show(sources.stop(request.project(), request.text(ID))));
+        handlers.add(
+                LogSourceDescriptors.START_SOURCE, request -> show(sources.start(request.project(), request.text(ID))));
+        handlers.add(
                 LogSourceDescriptors.DELETE_SOURCE,
                 request -> show(sources.delete(request.project(), request.text(ID), request.flag(HARD))));
     }
@@ -69,8 +65,7 @@ public final class LogSourceCommands {
         var _ = store.catalogue().project(request.project());
         String name = request.text(NAME, "");
         String id = LogProjectStore.isId(name) ? name : UUID.randomUUID().toString();
-        LogSourceDefinition source =
-                SourceDefinitionParser.of(request, id, store.clock().millis());
+        LogSourceDefinition source = SourceDefinitionParser.of(request, id, store.nowMillis());
         sources.create(source);
         return show(source);
     }
@@ -106,8 +101,7 @@ public final class LogSourceCommands {
     private static ObjectNode json(Row row) {
         LogSourceDefinition source = row.source();
         LogSourceProgress counts = row.counts();
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("project", source.project())
                 .put("id", source.id())
                 .put("name", source.name())
@@ -136,8 +130,8 @@ public final class LogSourceCommands {
                 .keySet()
                 .forEach(name -> json.withObjectProperty("headers").put(name, HIDDEN));
         json.put("lines", counts.lines()).put("entries", counts.entries()).put("bytes", counts.bytes());
-        json.set("problems", SnakeCaseJson.MAPPER.valueToTree(counts.problems()));
-        json.set("formats", SnakeCaseJson.MAPPER.valueToTree(counts.formats()));
+        json.set("problems", SnakeCaseJson.tree(counts.problems()));
+        json.set("formats", SnakeCaseJson.tree(counts.formats()));
         return json;
     }
 }

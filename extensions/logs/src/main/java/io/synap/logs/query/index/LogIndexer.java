@@ -69,7 +69,7 @@ final class LogIndexer implements AutoCloseable {
 
     LogIndexer(LogProjectStore store) {
         this.store = store;
-        this.started = Instant.ofEpochMilli(store.clock().millis());
+        this.started = Instant.ofEpochMilli(store.nowMillis());
     }
 
     IndexRefreshCoordinator start() {
@@ -178,8 +178,7 @@ final class LogIndexer implements AutoCloseable {
 
     private void pollProject(String project) {
         ProjectRooms rooms = new ProjectRooms(store.client(), project);
-        ProjectRooms.unless(
-                ErrorCode.ROOM_NOT_FOUND, () -> note(project, rooms.rooms().info(rooms.records())));
+        rooms.records().infoIfExists().ifPresent(room -> note(project, room));
     }
 
     private void note(String project, RoomInfo room) {
@@ -282,7 +281,7 @@ final class LogIndexer implements AutoCloseable {
         rebuilds = true;
         recovers = false;
         store.counters().indexRebuilds.increment();
-        report(new IndexStatus(State.REBUILDING, reason, store.clock().millis(), reason));
+        report(new IndexStatus(State.REBUILDING, reason, store.nowMillis(), reason));
     }
 
     /** Closes the index. The next round opens its last commit, and finds out whether that is damaged. */

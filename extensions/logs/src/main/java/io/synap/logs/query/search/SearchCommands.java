@@ -20,9 +20,7 @@ import io.synap.logs.query.index.LogIndex;
 import io.synap.logs.query.index.SearchCriteria;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.protocol.command.CommandSpec;
 import java.util.List;
-import java.util.Map;
 
 /** Searches the records of a project, and counts them by time and by value. Thread-safe. */
 public final class SearchCommands {
@@ -43,16 +41,11 @@ public final class SearchCommands {
         this.meaning = meaning;
     }
 
-    public Map<CommandSpec, ExtensionHandler> handlers() {
-        return Map.of(
-                LogSearchDescriptors.SEARCH_COMMAND,
-                this::search,
-                LogSearchDescriptors.HISTOGRAM,
-                this::histogram,
-                LogSearchDescriptors.TOP_VALUES,
-                this::values,
-                LogSearchDescriptors.INDEX_STATUS,
-                this::status);
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogSearchDescriptors.SEARCH_COMMAND, this::search);
+        handlers.add(LogSearchDescriptors.HISTOGRAM, this::histogram);
+        handlers.add(LogSearchDescriptors.TOP_VALUES, this::values);
+        handlers.add(LogSearchDescriptors.INDEX_STATUS, this::status);
     }
 
     private LogSearchQuery question(ExtensionRequest request) {
@@ -82,8 +75,7 @@ public final class SearchCommands {
             List<FieldValueCounts.Group> all =
                     new FieldValueCounts(by, HISTOGRAM_VALUES_MAX, steps).count(search, store.rooms(request.project()));
             List<FieldValueCounts.Group> largest = largest(all, shown);
-            ObjectNode json = SnakeCaseJson.MAPPER
-                    .createObjectNode()
+            ObjectNode json = SnakeCaseJson.object()
                     .put("by", by)
                     .put("step_ms", steps.widthMillis())
                     .put("total", total(all));
@@ -115,8 +107,7 @@ public final class SearchCommands {
             List<FieldValueCounts.Group> all = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)
                     .count(search, store.rooms(request.project()));
             List<FieldValueCounts.Group> named = largest(all, VALUES_MAX);
-            ObjectNode json = SnakeCaseJson.MAPPER
-                    .createObjectNode()
+            ObjectNode json = SnakeCaseJson.object()
                     .put("field", field)
                     .put("total", total(all))
                     .put("missing", total(all) - total(named))
@@ -141,8 +132,7 @@ public final class SearchCommands {
     }
 
     private ExtensionReply status(ExtensionRequest request) {
-        try (IndexSearch search =
-                start(SearchCriteria.of(store, request.project(), SnakeCaseJson.MAPPER.createObjectNode()))) {
+        try (IndexSearch search = start(SearchCriteria.of(store, request.project(), SnakeCaseJson.object()))) {
             long records = search.count();
             IndexStatus status = search.lag().status();
             ObjectNode json = search.lag()

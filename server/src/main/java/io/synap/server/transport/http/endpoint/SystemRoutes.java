@@ -2,7 +2,6 @@ package io.synap.server.transport.http.endpoint;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.admin.AdminFields;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.admin.ServerDescriptors;
 import io.synap.server.core.security.OperationRequester;
@@ -10,11 +9,11 @@ import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.HttpRoutes;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.header.HeaderNames;
+import io.synap.server.transport.http.header.RequestHeaderReader;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the console, health checks, metrics, snapshots and backups. Confined to one event loop. */
@@ -93,7 +92,7 @@ public final class SystemRoutes {
     }
 
     private void backup(HttpServerExchange exchange) {
-        String name = exchange.query().textOrNull(AdminFields.NAME);
+        String name = exchange.query().textOrNull(ServerDescriptors.NAME);
         if (name == null) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
         }
@@ -132,9 +131,7 @@ public final class SystemRoutes {
     }
 
     private static boolean prefersAsync(HttpServerExchange exchange) {
-        String prefer = exchange.header(HeaderNames.PREFER);
-        return prefer != null
-                && Stream.of(prefer.split(",", -1))
-                        .anyMatch(each -> each.strip().equalsIgnoreCase(RESPOND_ASYNC));
+        return RequestHeaderReader.tokens(exchange.request().headers(), HeaderNames.PREFER)
+                .anyMatch(RESPOND_ASYNC::equalsIgnoreCase);
     }
 }
