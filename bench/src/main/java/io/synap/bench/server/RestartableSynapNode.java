@@ -37,7 +37,7 @@ public final class RestartableSynapNode implements AutoCloseable {
     /** Starts all at once, because a member is ready only with the others, and waits for them. */
     public static void start(List<RestartableSynapNode> nodes) throws IOException, InterruptedException {
         for (RestartableSynapNode node : nodes) {
-            var _ = node.launch();
+            node.launch();
         }
         for (RestartableSynapNode node : nodes) {
             node.server().awaitReady(READY_TIMEOUT);
@@ -57,10 +57,9 @@ public final class RestartableSynapNode implements AutoCloseable {
         });
     }
 
-    BenchServer launch() throws IOException {
+    private void launch() throws IOException {
         process = source.start(options, port, httpPort);
         server = BenchServer.started(SynapLauncher.NAME, port, httpPort, process);
-        return server;
     }
 
     /** The process that was started last. */
@@ -91,11 +90,7 @@ public final class RestartableSynapNode implements AutoCloseable {
 
     /** A single server always leads. */
     public boolean leads() throws IOException {
-        return leads(server());
-    }
-
-    static boolean leads(BenchServer server) throws IOException {
-        return "master".equals(server.info("replication").get("role"));
+        return "master".equals(server().info("replication").get("role"));
     }
 
     /** The memory for stored data. */

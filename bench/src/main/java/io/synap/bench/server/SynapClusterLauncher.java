@@ -4,7 +4,6 @@ import io.synap.bench.system.ChildProcessRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Starts a Raft cluster of Synap servers. The load goes to their leader. Thread-safe. */
@@ -17,11 +16,13 @@ public record SynapClusterLauncher(ChildProcessRegistry children, Path home, Lis
 
     @Override
     public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
-        List<BenchServer> servers = new ArrayList<>();
-        for (RestartableSynapNode node : new SynapLauncher(children, home, settings).nodes(options, "n", members)) {
-            servers.add(node.launch());
-        }
-        return LeaderFinder.among(servers, RestartableSynapNode::leads);
+        List<RestartableSynapNode> nodes = new SynapLauncher(children, home, settings).nodes(options, "n", members);
+        RestartableSynapNode.start(nodes);
+        RestartableSynapNode leader = RestartableSynapNode.leader(nodes);
+        nodes.stream()
+                .filter(node -> !node.equals(leader))
+                .forEach(node -> leader.server().closedWith(node.server()));
+        return leader.server();
     }
 
     /** Each member compiles the same code, and they share the cores. */
