@@ -1,6 +1,5 @@
 package io.synap.replication;
 
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
@@ -44,27 +43,37 @@ public final class NodePersistence implements AutoCloseable {
 
     private NodePersistence(
             Path directory,
+            PersistenceOptions options,
             FileStore files,
             StateMachine machine,
             Clock clock,
             RandomGenerator random,
             Closeable lock,
-            Closeable watch,
-            RecoveryReport recovery,
-            ManifestStore manifest,
-            OperationLog log,
-            Snapshotter snapshots) {
+            StartupRecovery.Outcome outcome,
+            OperationLog log)
+            throws IOException {
         this.directory = directory;
         this.files = files;
         this.machine = machine;
         this.clock = clock;
         this.random = random;
         this.lock = lock;
-        this.watch = watch;
-        this.recovery = recovery;
-        this.manifest = manifest;
         this.log = log;
-        this.snapshots = snapshots;
+        this.recovery = outcome.report();
+        this.manifest = new ManifestStore(files, directory, outcome.manifest());
+        // The start of the log is durable now, so from here on a missing log is an error.
+        manifest.change(m -> m.withSegmentAtLeast(outcome.next()));
+
+        if (!options.follows() && recovery.history().beginsAfterLossAt(recovery.sequences())) {
+            HistoryFork.skipSequences(machine, log);
+        }
+        // A segment without operations after the snapshot is no reason for another snapshot.
+        long logBytes = recovery.replayed() == 0 ? 0 : recovery.replayedBytes();
+        this.snapshots =
+                new Snapshotter(files, directory, options.snapshots(), machine, log, manifest, clock, random, logBytes);
+        this.watch = files.watch(directory, log::checkDirectory);
+        snapshots.start();
+        LOG.info("{}: {}", directory, recovery.describe());
     }
 
     /**
@@ -99,7 +108,7 @@ public final class NodePersistence implements AutoCloseable {
                     clock,
                     random);
             try {
-                return start(directory, options, files, machine, clock, random, lock, outcome, log);
+                return new NodePersistence(directory, options, files, machine, clock, random, lock, outcome, log);
             } catch (IOException | RuntimeException e) {
                 log.close();
                 throw e;
@@ -111,35 +120,6 @@ public final class NodePersistence implements AutoCloseable {
             lock.close();
             throw e;
         }
-    }
-
-    private static NodePersistence start(
-            Path directory,
-            PersistenceOptions options,
-            FileStore files,
-            StateMachine machine,
-            Clock clock,
-            RandomGenerator random,
-            Closeable lock,
-            StartupRecovery.Outcome outcome,
-            OperationLog log)
-            throws IOException {
-        ManifestStore manifest = new ManifestStore(files, directory, outcome.manifest());
-        // The start of the log is durable now, so from here on a missing log is an error.
-        manifest.change(m -> m.withSegmentAtLeast(outcome.next()));
-        RecoveryReport report = outcome.report();
-        if (!options.follows() && report.history().beginsAfterLossAt(report.sequences())) {
-            HistoryFork.skipSequences(machine, log);
-        }
-        // A segment without operations after the snapshot is no reason for another snapshot.
-        long logBytes = report.replayed() == 0 ? 0 : report.replayedBytes();
-        Snapshotter snapshots =
-                new Snapshotter(files, directory, options.snapshots(), machine, log, manifest, clock, random, logBytes);
-        Closeable watch = files.watch(directory, log::checkDirectory);
-        snapshots.start();
-        LOG.info("{}: {}", directory, report.describe());
-        return new NodePersistence(
-                directory, files, machine, clock, random, lock, watch, report, manifest, log, snapshots);
     }
 
     public OperationLog log() {
@@ -178,34 +158,14 @@ public final class NodePersistence implements AutoCloseable {
      * @return the new history
      */
     public ReplicationHistory promote() throws IOException {
-        long[] sequences = new long[HashSlots.SHARDS];
-        for (int shard = 0; shard < sequences.length; shard++) {
-            sequences[shard] = machine.sequence(shard);
-        }
+        SequenceVector sequences = SequenceVector.of(machine::sequence);
         // The log first: a start must never find a branch after the end of the log.
         log.awaitSynced(log.appended());
         ReplicationHistory started = manifest.change(present -> present.branched(
-                        HistoryId.random(random),
-                        SequenceVector.of(sequences),
-                        ReplicationHistory.Cause.PROMOTION,
-                        clock.millis()))
+                        HistoryId.random(random), sequences, ReplicationHistory.Cause.PROMOTION, clock.millis()))
                 .history();
         HistoryFork.skipSequences(machine, log);
         return started;
-    }
-
-    public PersistenceStats stats() throws IOException {
-        return new PersistenceStats(
-                log.appended(),
-                log.written(),
-                log.synced(),
-                log.syncs(),
-                log.storedBytes(),
-                log.failed(),
-                snapshots.taken(),
-                snapshots.failures(),
-                snapshots.isRunning(),
-                files.freeBytes(directory));
     }
 
     /**

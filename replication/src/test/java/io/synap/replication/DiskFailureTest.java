@@ -156,7 +156,7 @@ final class DiskFailureTest {
             assertThat(node.log().failed()).isFalse();
             assertThat(node.awaitSynced(node.set(0, "b", new byte[5]))).isTrue();
             node.persistence().snapshots().snapshotNow().join();
-            assertThat(node.persistence().stats().snapshots()).isEqualTo(1);
+            assertThat(node.persistence().snapshots().taken()).isEqualTo(1);
         }
     }
 

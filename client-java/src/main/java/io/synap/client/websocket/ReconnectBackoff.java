@@ -1,5 +1,7 @@
 package io.synap.client.websocket;
 
+import io.synap.client.work.Backoff;
+import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
@@ -10,31 +12,24 @@ import java.util.random.RandomGenerator;
  */
 final class ReconnectBackoff {
     private final int endpoints;
-    private final long minMillis;
-    private final long maxMillis;
-    private final RandomGenerator random;
+    private final Backoff rounds;
     private int failures;
 
     ReconnectBackoff(int endpoints, long minMillis, long maxMillis, RandomGenerator random) {
         this.endpoints = endpoints;
-        this.minMillis = minMillis;
-        this.maxMillis = maxMillis;
-        this.random = random;
+        this.rounds =
+                new Backoff(Duration.ofMillis(Math.min(minMillis, maxMillis)), Duration.ofMillis(maxMillis), random);
     }
 
     /** Another attempt failed; returns the milliseconds until the next one. */
     long failed() {
         failures++;
-        if (failures % endpoints != 0) {
-            return 0;
-        }
-        int round = Math.min(failures / endpoints - 1, 20);
-        long pause = Math.max(1, Math.min(maxMillis, minMillis << round));
-        return pause - pause / 2 + random.nextLong(pause / 2 + 1);
+        return failures % endpoints != 0 ? 0 : Math.max(1, rounds.next().toMillis());
     }
 
     /** A connection was stable. */
     void reset() {
         failures = 0;
+        rounds.reset();
     }
 }

@@ -4,6 +4,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.state.StateMachine;
 import java.util.Arrays;
+import java.util.function.IntToLongFunction;
 import java.util.function.LongBinaryOperator;
 import java.util.stream.Collectors;
 
@@ -24,6 +25,13 @@ public final class SequenceVector {
         return new SequenceVector(sequences.clone());
     }
 
+    /** Reads each shard by itself, so the result is not the position of one moment. */
+    public static SequenceVector of(IntToLongFunction sequenceOfShard) {
+        long[] sequences = new long[HashSlots.SHARDS];
+        Arrays.setAll(sequences, sequenceOfShard);
+        return new SequenceVector(sequences);
+    }
+
     /** Parses the format of {@link #toString}. */
     public static SequenceVector parse(String text) {
         return of(Arrays.stream(text.split(",", -1)).mapToLong(Long::parseLong).toArray());
@@ -39,9 +47,7 @@ public final class SequenceVector {
 
     /** What a machine has applied. It does not wait for shards that are held for long. */
     public static SequenceVector applied(StateMachine machine) {
-        long[] sequences = new long[HashSlots.SHARDS];
-        Arrays.setAll(sequences, machine::appliedSequence);
-        return new SequenceVector(sequences);
+        return of(machine::appliedSequence);
     }
 
     /** The number of operations up to this position in all shards. */
@@ -80,9 +86,7 @@ public final class SequenceVector {
     }
 
     private SequenceVector combined(SequenceVector other, LongBinaryOperator function) {
-        long[] result = new long[sequences.length];
-        Arrays.setAll(result, shard -> function.applyAsLong(sequences[shard], other.sequences[shard]));
-        return new SequenceVector(result);
+        return of(shard -> function.applyAsLong(sequences[shard], other.sequences[shard]));
     }
 
     @Override

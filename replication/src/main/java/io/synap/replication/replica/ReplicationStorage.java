@@ -1,6 +1,5 @@
 package io.synap.replication.replica;
 
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.SequenceVector;
@@ -20,10 +19,6 @@ public record ReplicationStorage(
         long hashSeed) {
     /** The present position. Each shard is read by itself, so it is not the position of one moment. */
     public SequenceVector sequences() {
-        long[] sequences = new long[HashSlots.SHARDS];
-        for (int shard = 0; shard < sequences.length; shard++) {
-            sequences[shard] = machine.sequence(shard);
-        }
-        return SequenceVector.of(sequences);
+        return SequenceVector.of(machine::sequence);
     }
 }
