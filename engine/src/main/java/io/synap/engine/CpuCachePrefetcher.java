@@ -2,6 +2,7 @@ package io.synap.engine;
 
 import io.synap.engine.kv.HashTableSegment;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
@@ -44,7 +45,7 @@ public final class CpuCachePrefetcher {
     public void add(long key, int keyLength) {
         int index = HashSlots.shardOf(key, keyLength);
         shards[count] = index;
-        hashes[count] = engine.shard(index).hashOf(key, keyLength);
+        hashes[count] = KeyHash.hash(key, keyLength, engine.hashSeed);
         count += count > 0 && hashes[count] == hashes[count - 1] ? 0 : 1;
     }
 

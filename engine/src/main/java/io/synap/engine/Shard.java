@@ -4,8 +4,17 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.BTreePageAllocator;
+import io.synap.engine.kv.CollectionCursor;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.KeyOperationExecutor;
 import io.synap.engine.kv.KeySpace;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuClock;
+import io.synap.engine.kv.ShardKeyScanner;
 import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.queue.ShardQueueStore;
 import io.synap.engine.record.ShardSystemRecordStore;
@@ -30,8 +39,9 @@ import org.jspecify.annotations.Nullable;
  * locks of several shards, or hold them for longer.
  *
  * <p>The methods for keys and rooms use the database that it has {@linkplain #selectDatabase selected}; an operation has its own.
+ * An entry is identified by its address; {@link KeyValueEntry} says how long that is valid.
  */
-public final class Shard extends ShardKeys {
+public final class Shard implements CollectionCursor.Owner {
     /** Is notified, under the shard's lock, when something can be read or received that could not be before. */
     public interface Readiness {
         void ready(int shard, DataTypeStore.Kind kind, byte[] name);
@@ -56,9 +66,23 @@ public final class Shard extends ShardKeys {
 
     private @Nullable Readiness readiness;
     private long sequence;
+    final ShardDatabases databases;
+    long time;
+
+    // The database that is shown.
+    int shown;
+    KeySpace keys;
+    KeyOperationExecutor writer;
+
+    private boolean tracksAccess;
 
     Shard(int index, EngineOptions options, PagePool pool) {
-        super(index, options, pool);
+
+        this.tracksAccess = options.accessTracking() != AccessTracking.NONE;
+        LruLfuClock accessClock = new LruLfuClock(options.accessTracking(), index * 2L + 1);
+        this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::ready);
+        this.keys = databases.get(0).keys;
+        this.writer = databases.get(0).writer;
         this.index = index;
         this.valueBytesMax = options.valueBytesMax();
         DataTypeStore.Parts parts = new DataTypeStore.Parts(pool, options.hashSeed(), units, this::ready);
@@ -78,7 +102,6 @@ public final class Shard extends ShardKeys {
     }
 
     /** The event-stream rooms. */
-    @Override
     public ShardStreamStore streams() {
         return streams;
     }
@@ -131,6 +154,90 @@ public final class Shard extends ShardKeys {
 
     public void unlock() {
         lock.unlock();
+    }
+
+    /** Selects the database for the holder of the lock. */
+    public void selectDatabase(int database) {
+        if (database != shown) {
+            use(database);
+        }
+    }
+
+    private void use(int database) {
+        shown = database;
+        keys = databases.get(database).keys;
+        writer = databases.get(database).writer;
+        streams.selectDatabase(database);
+    }
+
+    public int selectedDatabase() {
+        return shown;
+    }
+
+    public ShardDatabases databases() {
+        return databases;
+    }
+
+    void trackAccess(AccessTracking tracking) {
+        tracksAccess = tracking != AccessTracking.NONE;
+        keys.accessClock.track(tracking);
+    }
+
+    /** The time of the last applied operation, milliseconds since 1970. */
+    @Override
+    public long time() {
+        return time;
+    }
+
+    /** The number of keys in all databases, including expired ones that are not removed yet. From any thread. */
+    public long keyCount() {
+        return databases.sum(each -> each.keyCount.get());
+    }
+
+    /** The entry of a key, or 0 if it is absent or expired. Counts as an access. */
+    public long find(long key, int keyLength, long atTime) {
+        long entry = peek(key, keyLength, atTime);
+        if (tracksAccess && entry != 0) {
+            keys.touch(entry, atTime);
+        }
+        return entry;
+    }
+
+    /** The entry of a key, or 0 if it is absent or expired. Does not count as an access. */
+    public long peek(long key, int keyLength, long atTime) {
+        return keys.peek(key, keyLength, Math.max(atTime, time));
+    }
+
+    /** Whether the key exists but is expired and not removed yet. */
+    public boolean isDue(long key, int keyLength, long atTime) {
+        return keys.isDue(key, keyLength, Math.max(atTime, time));
+    }
+
+    /**
+     * The entry that the policy would evict: the best of about eight random ones; 0 if there is none. For VOLATILE_TTL
+     * it is exactly the one with the earliest deadline, which may be expired. Afterwards the shard shows its database.
+     *
+     * @param spared an entry that must not be evicted; 0 for none
+     */
+    public long evictionCandidate(EvictionPolicy policy, long random, long spared, long atTime) {
+        selectDatabase(databases.toEvictFrom(policy, random, spared, atTime));
+        return scanner().evictionCandidate(policy, random, spared, atTime);
+    }
+
+    /** The memory of the large collections. */
+    @Override
+    public BTreePageAllocator pages() {
+        return keys.pages;
+    }
+
+    /** Keeps the value of a large entry readable after the lock is released. */
+    public LargeValue retainLarge(long entry) {
+        return keys.retainLarge(entry);
+    }
+
+    /** Scans and samples the keys. */
+    public ShardKeyScanner scanner() {
+        return databases.get(shown).walk;
     }
 
     void onReady(Readiness listener) {
@@ -285,7 +392,6 @@ public final class Shard extends ShardKeys {
         return queues;
     }
 
-    @Override
     void ready(DataTypeStore.Kind kind, byte[] name) {
         Readiness listener = readiness;
         if (listener != null) {
@@ -357,11 +463,6 @@ public final class Shard extends ShardKeys {
     void continueAt(long nextSequence, long nextTime) {
         sequence = nextSequence;
         time = nextTime;
-    }
-
-    /** The physical bytes of all blocks. */
-    long slabBytes() {
-        return databases.sum(KeySpace::slabBytes);
     }
 
     /** As {@link #apply}, for an operation that was applied by another copy of this shard. */

@@ -80,6 +80,20 @@ public final class ShardDatabases {
         return database == null ? 0 : database.keys.expiringKeyCount.get();
     }
 
+    /** The number of keys with a deadline. From any thread. */
+    public long expiringKeyCount() {
+        return sum(each -> each.expiringKeyCount.get());
+    }
+
+    /** The logical bytes of the keys that the policy may evict. From any thread. */
+    public long evictableBytes(EvictionPolicy policy) {
+        return switch (policy) {
+            case NOEVICTION -> 0;
+            case ALLKEYS_LRU, ALLKEYS_LFU -> sum(each -> each.usedBytes.get());
+            case VOLATILE_TTL -> sum(each -> each.expiringBytes.get());
+        };
+    }
+
     long sum(ToLongFunction<KeySpace> count) {
         long sum = 0;
         for (ShardDatabase database : made) {
@@ -143,5 +157,10 @@ public final class ShardDatabases {
                 database.keys.clear();
             }
         }
+    }
+
+    /** The physical bytes of all blocks. */
+    long slabBytes() {
+        return sum(KeySpace::slabBytes);
     }
 }

@@ -20,11 +20,15 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     private final long imageSavedBytesMax;
     private final Shard absent;
 
+    /** All shards and databases have this seed. */
+    final long hashSeed;
+
     public StorageEngine(EngineOptions options) {
         this(options, CopyOnWriteShardImage.SAVED_BYTES_MAX);
     }
 
     StorageEngine(EngineOptions options, long imageSavedBytesMax) {
+        this.hashSeed = options.hashSeed();
         this.imageSavedBytesMax = imageSavedBytesMax;
         for (int i = 0; i < shards.length; i++) {
             shards[i] = new Shard(i, options, pool);
@@ -79,7 +83,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     public long evictableBytes(EvictionPolicy policy) {
         long sum = 0;
         for (Shard shard : shards) {
-            sum += shard.evictableBytes(policy);
+            sum += shard.databases().evictableBytes(policy);
         }
         return sum;
     }
@@ -151,7 +155,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     public long expiringKeyCount() {
         long sum = 0;
         for (Shard shard : shards) {
-            sum += shard.expiringKeyCount();
+            sum += shard.databases().expiringKeyCount();
         }
         return sum;
     }

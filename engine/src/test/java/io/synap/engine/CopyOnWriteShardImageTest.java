@@ -55,17 +55,17 @@ final class CopyOnWriteShardImageTest {
     void flushCopiesNothingForAnImageButLeavesItTheOldState() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
-            long empty = shard.slabBytes();
+            long empty = shard.databases().slabBytes();
             filled(store);
-            long full = shard.slabBytes();
+            long full = shard.databases().slabBytes();
             try (ShardImage image = store.engine.openImage(shard.index())) {
                 assertThat(next(image, new ByteArrayOutputStream())).isTrue();
                 store.apply(shard, new KvOperation.Flush());
                 tidy(shard);
-                assertThat(shard.slabBytes()).isGreaterThanOrEqualTo(full);
+                assertThat(shard.databases().slabBytes()).isGreaterThanOrEqualTo(full);
             }
             tidy(shard);
-            assertThat(shard.slabBytes()).isEqualTo(empty);
+            assertThat(shard.databases().slabBytes()).isEqualTo(empty);
         }
     }
 
@@ -73,12 +73,12 @@ final class CopyOnWriteShardImageTest {
     void anImageOfMoreThanItsLimitFailsWhenEverythingIsRemoved() {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 100_000))) {
             Shard shard = store.shardOf("{k}");
-            long empty = shard.slabBytes();
+            long empty = shard.databases().slabBytes();
             filled(store);
             try (ShardImage image = store.engine.openImage(shard.index())) {
                 store.apply(shard, new KvOperation.Flush());
                 tidy(shard);
-                assertThat(shard.slabBytes()).isEqualTo(empty);
+                assertThat(shard.databases().slabBytes()).isEqualTo(empty);
                 assertThatThrownBy(() -> image.next((_, _) -> {}))
                         .isInstanceOf(IOException.class)
                         .hasMessageContaining("was cancelled");
@@ -285,7 +285,7 @@ final class CopyOnWriteShardImageTest {
     void aClosedImageLeavesNothingBehind() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
-            long empty = shard.slabBytes();
+            long empty = shard.databases().slabBytes();
             filled(store);
             ShardImage image = store.engine.openImage(shard.index());
             assertThat(image.next((_, _) -> {})).isTrue();
@@ -293,7 +293,7 @@ final class CopyOnWriteShardImageTest {
             image.close();
             image.close();
             tidy(shard);
-            assertThat(shard.slabBytes()).isEqualTo(empty);
+            assertThat(shard.databases().slabBytes()).isEqualTo(empty);
         }
     }
 
@@ -301,7 +301,7 @@ final class CopyOnWriteShardImageTest {
     void memoryFreedDuringAnImageIsReturnedAfterwards() {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
-            long empty = shard.slabBytes();
+            long empty = shard.databases().slabBytes();
             for (int i = 0; i < 20_000; i++) {
                 store.set("{k}" + i, "v");
             }
@@ -312,11 +312,11 @@ final class CopyOnWriteShardImageTest {
                 }
             }
             tidy(shard);
-            assertThat(shard.slabBytes()).isEqualTo(empty);
+            assertThat(shard.databases().slabBytes()).isEqualTo(empty);
             int calls = 0;
             long cursor = 0;
             do {
-                cursor = shard.scan(cursor, 10, store.now, _ -> {});
+                cursor = shard.scanner().scan(cursor, 10, store.now, _ -> {});
                 calls++;
             } while (cursor != 0);
             assertThat(calls).isLessThan(20);

@@ -54,7 +54,7 @@ final class KeyDeterminismTest {
                 }
                 assertThat(contents(shard)).isEqualTo(model.items);
                 assertThat(shard.keyCount()).isEqualTo(model.items.size());
-                assertThat(shard.expiringKeyCount())
+                assertThat(shard.databases().expiringKeyCount())
                         .isEqualTo(model.items.values().stream()
                                 .filter(item -> item.deadline() != 0)
                                 .count());
@@ -180,16 +180,17 @@ final class KeyDeterminismTest {
         Map<Bytes, KeyspaceReferenceModel.Item> contents = new HashMap<>();
         long cursor = 0;
         do {
-            cursor = shard.scan(
-                    cursor,
-                    1_000,
-                    Long.MIN_VALUE,
-                    entry -> contents.put(
-                            Bytes.of(EngineFixture.keyOf(entry)),
-                            new KeyspaceReferenceModel.Item(
-                                    Bytes.of(EngineFixture.valueOf(entry)),
-                                    KeyValueEntry.deadline(entry),
-                                    KeyValueEntry.version(entry))));
+            cursor = shard.scanner()
+                    .scan(
+                            cursor,
+                            1_000,
+                            Long.MIN_VALUE,
+                            entry -> contents.put(
+                                    Bytes.of(EngineFixture.keyOf(entry)),
+                                    new KeyspaceReferenceModel.Item(
+                                            Bytes.of(EngineFixture.valueOf(entry)),
+                                            KeyValueEntry.deadline(entry),
+                                            KeyValueEntry.version(entry))));
         } while (cursor != 0);
         return contents;
     }

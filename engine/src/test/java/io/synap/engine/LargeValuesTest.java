@@ -49,7 +49,7 @@ final class LargeValuesTest {
 
     @Test
     void growingPastTheSizeWhereTheTableGetsAPageOfItsOwn() {
-        long empty = shard.slabBytes();
+        long empty = shard.databases().slabBytes();
         int length = 0;
         for (int mebibytes : new int[] {1, 127, 129, 200}) {
             int offset = mebibytes * MEBIBYTE - 3;
@@ -62,7 +62,7 @@ final class LargeValuesTest {
         assertThat(part(200 * MEBIBYTE - 4, 7)).isEqualTo("\0end200");
         store.delete("k");
         tidy();
-        assertThat(shard.slabBytes()).isEqualTo(empty);
+        assertThat(shard.databases().slabBytes()).isEqualTo(empty);
         assertThat(store.engine.reservedBytes()).isLessThan(32 * MEBIBYTE);
     }
 

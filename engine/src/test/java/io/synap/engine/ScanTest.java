@@ -30,7 +30,8 @@ final class ScanTest {
                 Set<String> seen = new HashSet<>();
                 long cursor = 0;
                 do {
-                    cursor = shard.scan(cursor, random.nextInt(1, 100), store.now, entry -> seen.add(keyOf(entry)));
+                    cursor = shard.scanner()
+                            .scan(cursor, random.nextInt(1, 100), store.now, entry -> seen.add(keyOf(entry)));
                     // First the shard shrinks or grows a lot, so that segments merge and split during the scan.
                     for (int i = random.nextInt(1_000); i > 0; i--) {
                         String other = "{k}other" + random.nextInt(20_000);
@@ -58,7 +59,7 @@ final class ScanTest {
             int calls = 0;
             long cursor = 0;
             do {
-                cursor = shard.scan(cursor, 10, store.now, _ -> {});
+                cursor = shard.scanner().scan(cursor, 10, store.now, _ -> {});
                 calls++;
             } while (cursor != 0);
             assertThat(calls).isGreaterThan(300);
@@ -76,7 +77,7 @@ final class ScanTest {
             long cursor = 0;
             int[] visits = {0};
             do {
-                cursor = shard.scan(cursor, 10, store.now, entry -> {
+                cursor = shard.scanner().scan(cursor, 10, store.now, entry -> {
                     visits[0]++;
                     seen.add(keyOf(entry));
                 });

@@ -194,7 +194,7 @@ final class ShardMigrationStateTest {
         Set<Long> entries = new HashSet<>();
         long cursor = 0;
         do {
-            cursor = shard.scan(cursor, 100, shard.time(), entry -> entries.add(hashOf(entry)));
+            cursor = shard.scanner().scan(cursor, 100, shard.time(), entry -> entries.add(hashOf(entry)));
         } while (cursor != 0);
         return List.of(
                 entries.stream().mapToLong(Long::longValue).sum(),

@@ -73,7 +73,7 @@ final class ShardTest {
     void deletingEverythingReturnsEveryByte() {
         SplittableRandom random = RandomTestSeed.random("deletingEverythingReturnsEveryByte");
         Shard shard = store.shardOf("{k}");
-        long empty = shard.slabBytes();
+        long empty = shard.databases().slabBytes();
         for (int i = 0; i < 5_000; i++) {
             int length = random.nextInt(10) == 0 ? random.nextInt(100_000) : random.nextInt(300);
             store.setExpiring("{k}" + i, "v".repeat(length), 1 + random.nextInt(1_000));
@@ -92,13 +92,13 @@ final class ShardTest {
         assertThat(store.advance(shard, 10_000).number()).isEqualTo(2_500);
         tidy(shard);
         assertThat(shard.usedBytes()).isZero();
-        assertThat(shard.slabBytes()).isEqualTo(empty);
+        assertThat(shard.databases().slabBytes()).isEqualTo(empty);
     }
 
     @Test
     void flushReturnsEveryByte() {
         Shard shard = store.shardOf("{k}");
-        long empty = shard.slabBytes();
+        long empty = shard.databases().slabBytes();
         for (int i = 0; i < 2_000; i++) {
             store.setExpiring("{k}" + i, "v".repeat(i * 11), 1_000);
         }
@@ -106,29 +106,29 @@ final class ShardTest {
         store.apply(shard, new KvOperation.Flush());
         tidy(shard);
         assertThat(shard.usedBytes()).isZero();
-        assertThat(shard.slabBytes()).isGreaterThan(empty);
+        assertThat(shard.databases().slabBytes()).isGreaterThan(empty);
         held.close();
         tidy(shard);
-        assertThat(shard.slabBytes()).isEqualTo(empty);
+        assertThat(shard.databases().slabBytes()).isEqualTo(empty);
     }
 
     @Test
     void flushSetsAsideAndMemoryIsFreedInSlices() {
         Shard shard = store.shardOf("{k}");
-        long empty = shard.slabBytes();
+        long empty = shard.databases().slabBytes();
         for (int i = 0; i < 20_000; i++) {
             store.setExpiring("{k}" + i, "v".repeat(i % 500), 1_000);
         }
-        long full = shard.slabBytes();
+        long full = shard.databases().slabBytes();
         store.apply(shard, new KvOperation.Flush());
         assertThat(shard.usedBytes()).isZero();
-        assertThat(shard.slabBytes()).isGreaterThanOrEqualTo(full);
+        assertThat(shard.databases().slabBytes()).isGreaterThanOrEqualTo(full);
         int slices = 1;
         while (shard.reclaimMemory()) {
             slices++;
         }
         assertThat(slices).isGreaterThan((int) (full >> 16) / 32);
-        assertThat(shard.slabBytes()).isEqualTo(empty);
+        assertThat(shard.databases().slabBytes()).isEqualTo(empty);
     }
 
     @Test
@@ -248,16 +248,16 @@ final class ShardTest {
     @Test
     void everyEntryIsSampledEventually() {
         Shard shard = store.shardOf("{k}");
-        assertThat(shard.randomEntry(1, store.now)).isZero();
+        assertThat(shard.scanner().random(1, store.now)).isZero();
         store.setExpiring("{k}expired", "v", 1);
         store.now += 1;
-        assertThat(shard.randomEntry(1, store.now)).isZero();
+        assertThat(shard.scanner().random(1, store.now)).isZero();
         for (int i = 0; i < 20; i++) {
             store.set("{k}" + i, "v");
         }
         Set<String> drawn = new HashSet<>();
         for (int i = 0; i < 5_000; i++) {
-            byte[] key = EngineFixture.keyOf(shard.randomEntry(i, store.now));
+            byte[] key = EngineFixture.keyOf(shard.scanner().random(i, store.now));
             drawn.add(new String(key, StandardCharsets.US_ASCII));
         }
         assertThat(drawn).hasSize(20).doesNotContain("{k}expired");

@@ -27,9 +27,9 @@ final class SparsePagesTest {
     void memoryOfRandomlyDeletedKeysIsFreed() {
         SplittableRandom random = RandomTestSeed.random("memoryOfRandomlyDeletedKeysIsFreed");
         fill();
-        long full = shard.slabBytes();
+        long full = shard.databases().slabBytes();
         int kept = thinOut(random);
-        assertThat(shard.slabBytes()).isGreaterThan(full / 2);
+        assertThat(shard.databases().slabBytes()).isGreaterThan(full / 2);
         long digest = shard.digest();
         long sequence = shard.sequence();
         long usedBytes = shard.usedBytes();
@@ -37,7 +37,7 @@ final class SparsePagesTest {
         while (shard.reclaimMemory()) {
             slices++;
         }
-        assertThat(shard.slabBytes()).isLessThan((long) (full * 0.3));
+        assertThat(shard.databases().slabBytes()).isLessThan((long) (full * 0.3));
         assertThat(shard.digest()).isEqualTo(digest);
         assertThat(shard.sequence()).isEqualTo(sequence);
         assertThat(shard.usedBytes()).isEqualTo(usedBytes);
@@ -49,7 +49,7 @@ final class SparsePagesTest {
     @Test
     void anEmptiedShardKeepsNothing() {
         SplittableRandom random = RandomTestSeed.random("anEmptiedShardKeepsNothing");
-        long empty = shard.slabBytes();
+        long empty = shard.databases().slabBytes();
         fill();
         thinOut(random);
         for (int i = 0; i < KEYS; i++) {
@@ -60,7 +60,7 @@ final class SparsePagesTest {
         }
         store.delete("{k}");
         tidy();
-        assertThat(shard.slabBytes()).isEqualTo(empty);
+        assertThat(shard.databases().slabBytes()).isEqualTo(empty);
     }
 
     @Test

@@ -40,13 +40,4 @@ public enum EvictionPolicy {
     public String toString() {
         return text();
     }
-
-    /** The statistics that this policy requires. */
-    public AccessTracking accessTracking() {
-        return switch (this) {
-            case NOEVICTION, VOLATILE_TTL -> AccessTracking.NONE;
-            case ALLKEYS_LRU -> AccessTracking.LRU;
-            case ALLKEYS_LFU -> AccessTracking.LFU;
-        };
-    }
 }

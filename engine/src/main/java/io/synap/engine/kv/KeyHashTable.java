@@ -124,16 +124,6 @@ public final class KeyHashTable {
         directory = new long[] {HashTableSegment.create(slab, 0, 0)};
     }
 
-    int segments() {
-        int segments = 0;
-        long position = 0;
-        do {
-            segments++;
-            position = HashTableSegment.end(segment(position));
-        } while (position != 0);
-        return segments;
-    }
-
     private void split(long segment) {
         int local = HashTableSegment.depth(segment);
         if (local == DEPTH_MAX) {

@@ -3,6 +3,7 @@ package io.synap.engine.kv;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
@@ -77,6 +78,37 @@ public final class KeySpace {
     /** Lets the open images save the entry in a slot before its trees change. {@link #store} must follow. */
     public void beforeTreesChange(long hash, long slot) {
         images.beforeChange(table, hash, entryAt(slot));
+    }
+
+    /** The entry of a key, or 0 if it is absent or expired. */
+    public long peek(long key, int keyLength, long now) {
+        long slot = table.slotOf(table.hashOf(key, keyLength), key, keyLength);
+        if (slot == 0) {
+            return 0;
+        }
+        long entry = entryAt(slot);
+        return KeyValueEntry.isExpired(entry, now) ? 0 : entry;
+    }
+
+    public boolean isDue(long key, int keyLength, long now) {
+        long slot = table.slotOf(table.hashOf(key, keyLength), key, keyLength);
+        return slot != 0 && KeyValueEntry.isExpired(entryAt(slot), now);
+    }
+
+    /** Counts an access for the eviction policy. */
+    public void touch(long entry, long now) {
+        int before = KeyValueEntry.access(entry);
+        int access = accessClock.used(before, now);
+        if (access != before) {
+            KeyValueEntry.setAccess(entry, access);
+        }
+    }
+
+    public LargeValue retainLarge(long entry) {
+        if (!KeyValueEntry.isLarge(entry)) {
+            throw new IllegalArgumentException("the entry's value is not large");
+        }
+        return new LargeValue(largeValues, KeyValueEntry.pieces(entry));
     }
 
     public static long entryAt(long slot) {

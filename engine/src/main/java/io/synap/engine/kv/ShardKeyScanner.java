@@ -32,6 +32,11 @@ public final class ShardKeyScanner {
         this.keys = keys;
     }
 
+    /**
+     * Visits about as many entries as hinted and returns the next cursor. A scan starts with cursor 0 and is complete
+     * when 0 is returned; cursors have at most 43 bits. Every key that exists from the first call to the last is
+     * visited at least once, whatever else happens in the shard.
+     */
     public long scan(long cursor, int countHint, long time, EntryVisitor visitor) {
         long position = cursor >>> (HOME_BITS + DEPTH_BITS) << (64 - KeyHashTable.DEPTH_MAX);
         int depth = (int) ((cursor >>> HOME_BITS) & ((1 << DEPTH_BITS) - 1));

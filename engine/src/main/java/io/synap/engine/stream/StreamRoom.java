@@ -7,8 +7,6 @@ import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.index.NameTableEntry;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.operation.EpochSequenceNumbers;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -204,15 +202,6 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
      */
     public long trimmedTo() {
         return trimmedTo;
-    }
-
-    /** The globally unique name of an event in this room: {@code room:epoch:offset}. */
-    public byte[] eventName(long offset) {
-        byte[] name = name();
-        byte[] rest = (":" + epoch + ":" + offset).getBytes(StandardCharsets.US_ASCII);
-        byte[] whole = Arrays.copyOf(name, name.length + rest.length);
-        System.arraycopy(rest, 0, whole, name.length, rest.length);
-        return whole;
     }
 
     /** The number of events. */

@@ -114,7 +114,7 @@ final class MemberDivergenceTest {
             Shard shard = storage(name).engine().shard(index);
             shard.lock();
             try {
-                long value = KeyValueEntry.value(shard.randomEntry(index, 0));
+                long value = KeyValueEntry.value(shard.scanner().random(index, 0));
                 RawMemory.putByte(value, (byte) (RawMemory.getByte(value) ^ 1));
             } finally {
                 shard.unlock();

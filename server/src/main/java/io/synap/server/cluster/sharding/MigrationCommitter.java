@@ -99,7 +99,7 @@ final class MigrationCommitter {
                 access.move(shard, encoded);
             });
         } finally {
-            access.unlock(shards);
+            access.commit();
             access.endBatch();
         }
         return access.takeAwaited();

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Visits the keys of all shards for one accessor. Confined to the thread of that accessor. */
-final class CrossShardKeyScanner {
+public final class CrossShardKeyScanner {
     /** In the cursor within a shard: its keys are done, and the rest is the number of the next room. */
     private static final long ROOMS = 1L << 43;
 
@@ -17,16 +17,24 @@ final class CrossShardKeyScanner {
 
     private final DataNode node;
     private final LogPositionTracker progress;
-    private final ShardReader reader;
+    private final ShardAccessor reader;
 
-    CrossShardKeyScanner(DataNode node, LogPositionTracker progress, ShardReader reader) {
+    CrossShardKeyScanner(DataNode node, LogPositionTracker progress, ShardAccessor reader) {
         this.reader = reader;
         this.node = node;
         this.progress = progress;
     }
 
-    /** See {@link ShardAccessor#scan}. The lowest bits of the cursor are the shard, the others the cursor within the shard. */
-    long scan(long cursor, int countHint, long now, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+    /**
+     * Visits keys from a cursor; a scan starts with 0, and 0 is returned at its end. Every key that exists during the
+     * whole scan is visited at least once. The visitor runs under a shard's lock.
+     */
+    public long scan(long cursor, int countHint, EntryVisitor visitor) {
+        return scan(cursor, countHint, visitor, room -> {});
+    }
+
+    /** Also visits the rooms that count as keys. The lowest bits of the cursor are the shard, the others the cursor within the shard. */
+    public long scan(long cursor, int countHint, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         int index = (int) (cursor & HashSlots.SHARDS - 1);
         Shard shard = node.shard(index);
         long inner = 0;
@@ -37,7 +45,7 @@ final class CrossShardKeyScanner {
                 if ((inner & ROOMS) != 0) {
                     inner = scanRooms(shard.streams().tables(), inner & ROOMS - 1, countHint, roomVisitor);
                 } else {
-                    inner = shard.scan(inner, countHint, now, visitor);
+                    inner = shard.scanner().scan(inner, countHint, reader.now(), visitor);
                     inner = inner == 0 && roomCount(shard) > 0 ? ROOMS : inner;
                 }
                 progress.observe(index);
@@ -81,8 +89,27 @@ final class CrossShardKeyScanner {
         return null;
     }
 
-    /** See {@link ShardAccessor#randomEntry}. */
-    void random(long random, long now, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+    /** The number of keys in the database, without those whose deadline has passed. Locks one shard after the other. */
+    public long keyCount() {
+        if (!node.repliesAwaitSync()) {
+            return KeyCounts.of(reader, reader.database()).keys();
+        }
+        // What is counted must be safe before the client sees it.
+        long sum = 0;
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            sum += reader.openAt(index).databases().liveKeyCount(reader.database(), reader.now());
+            reader.close();
+        }
+        return sum;
+    }
+
+    /** Visits the key that the random bits select; none if there are no keys. */
+    public void randomEntry(long random, EntryVisitor visitor) {
+        randomEntry(random, visitor, room -> {});
+    }
+
+    /** It can also visit a room that counts as a key. */
+    public void randomEntry(long random, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         int first = (int) (random >>> 58);
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             int index = first + i & HashSlots.SHARDS - 1;
@@ -92,7 +119,7 @@ final class CrossShardKeyScanner {
             }
             reader.acquire(shard);
             try {
-                long entry = shard.randomEntry(random, now);
+                long entry = shard.scanner().random(random, reader.now());
                 long rooms = roomCount(shard);
                 long all = rooms + shard.databases().keyCount(reader.database());
                 boolean takesRoom = rooms > 0 && (entry == 0 || Math.floorMod(random >>> 24, all) < rooms);

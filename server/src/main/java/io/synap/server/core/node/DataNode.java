@@ -28,7 +28,6 @@ import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.lang.ref.Reference;
 import java.time.Clock;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -183,7 +182,7 @@ public final class DataNode {
             long renewal = next == ReplicationRole.PRIMARY
                     ? TopicCodec.encode(new TopicOperation.ResumeSessions(), writer)
                     : 0;
-            access.changeAll(() -> role.set(next), renewal);
+            access.batches().changeAll(() -> role.set(next), renewal);
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);
@@ -399,12 +398,7 @@ public final class DataNode {
      */
     public SequenceVector sequences() {
         SequenceVector agreed = log == null ? null : log.sequences();
-        if (agreed != null) {
-            return agreed;
-        }
-        long[] executed = new long[HashSlots.SHARDS];
-        Arrays.setAll(executed, engine::appliedSequence);
-        return SequenceVector.of(executed);
+        return agreed != null ? agreed : SequenceVector.applied(engine);
     }
 
     /**

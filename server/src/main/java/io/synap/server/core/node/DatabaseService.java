@@ -41,7 +41,7 @@ public final class DatabaseService {
 
     /** The number of keys in the current database, with the rooms that are keys for the client. */
     public long size(EffectivePermissions rights) {
-        long size = access.keyCount();
+        long size = access.keys().keyCount();
         if (rights.allowAllRooms(Permission.READ)) {
             return size + node.serverRooms().otherCount(access.database());
         }
@@ -79,7 +79,7 @@ public final class DatabaseService {
     /** Removes the keys of a range of databases, and the rooms that the client may remove, as one record. */
     public void flush(int first, int last) {
         access.ensureServing();
-        long shards = access.lockServed();
+        long shards = access.batches().lockServed();
         try {
             List<StreamRoom> rooms = new ArrayList<>();
             // They are no keys any more, but the size of a database counts them until they are removed.
@@ -102,11 +102,11 @@ public final class DatabaseService {
                     long operation =
                             writer.begin(OperationType.FLUSH, Bytes.EMPTY).end();
                     EncodedOperation.setDatabase(operation, database);
-                    var _ = access.applyToAll(operation, shards);
+                    var _ = access.batches().applyToAll(operation, shards);
                 }
             }
         } finally {
-            access.unlock(shards);
+            access.commit();
         }
     }
 
@@ -120,7 +120,7 @@ public final class DatabaseService {
         if (!node.groups().servesAll()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "SWAPDB is not allowed in cluster mode");
         }
-        long shards = access.lockServed();
+        long shards = access.batches().lockServed();
         try {
             boolean hasRooms =
                     node.serverRooms().otherCount(one) + node.serverRooms().otherCount(other) > 0;
@@ -133,7 +133,7 @@ public final class DatabaseService {
                 swap(one, other, each(shards));
             }
         } finally {
-            access.unlock(shards);
+            access.commit();
         }
     }
 
@@ -151,7 +151,7 @@ public final class DatabaseService {
             long operation = writer.end();
             EncodedOperation.setDatabase(operation, one);
             access.ensureLevel(operation);
-            var _ = access.applyToAll(operation, 1L << shard.index());
+            var _ = access.batches().applyToAll(operation, 1L << shard.index());
         }
     }
 

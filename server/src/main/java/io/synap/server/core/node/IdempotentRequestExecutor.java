@@ -58,7 +58,7 @@ public final class IdempotentRequestExecutor {
                 reply = work.get();
                 return reply;
             } finally {
-                if (access.hasTransactionWritten()) {
+                if (access.transaction().hasWritten()) {
                     var _ = access.writeTo(index, operation(request, command, reply), ShardAccessor.noSink());
                 }
             }

@@ -87,11 +87,6 @@ public final class KeyChangeNotifier {
         }
     }
 
-    /** The number of caches. */
-    public int caches() {
-        return caches.size();
-    }
-
     /** Notifies a cache of the next change of a name. */
     public void track(Cache cache, long name, int length) {
         int shard = HashSlots.shardOf(name, length);

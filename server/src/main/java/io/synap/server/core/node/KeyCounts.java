@@ -11,7 +11,7 @@ import io.synap.protocol.HashSlots;
  */
 public record KeyCounts(long keys, long expiring) {
     /** Never waits for a script: in a shard that one holds, expired keys count until they are removed. */
-    public static KeyCounts of(ShardReader reader, int database) {
+    public static KeyCounts of(ShardAccessor reader, int database) {
         // A transaction holds locks, so it may not wait for others.
         int unless = reader.isInTransaction() ? ShardLock.BRIEF : ShardLock.LONG;
         long keys = 0;

@@ -133,7 +133,10 @@ final class KeyEvictor {
             Shard shard = node.shard(index);
             if (shard.isServed()
                     && !shard.locking().isHeldLong()
-                    && (policy == EvictionPolicy.VOLATILE_TTL ? shard.expiringKeyCount() : shard.keyCount()) > 0) {
+                    && (policy == EvictionPolicy.VOLATILE_TTL
+                                    ? shard.databases().expiringKeyCount()
+                                    : shard.keyCount())
+                            > 0) {
                 return index;
             }
         }

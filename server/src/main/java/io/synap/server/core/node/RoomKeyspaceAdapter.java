@@ -261,7 +261,7 @@ public final class RoomKeyspaceAdapter {
     void remove(List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
         batch.clear();
         addRemoval(batch, rooms, type, event);
-        access.applyAll(batch, false);
+        access.batches().applyAll(batch, false);
         batch.clear();
     }
 

@@ -1,9 +1,13 @@
 package io.synap.server.core.node;
 
+import io.synap.engine.CpuCachePrefetcher;
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
@@ -12,10 +16,21 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.operation.ValueType;
+import io.synap.replication.log.WriteAheadLog;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.core.notify.KeyspaceNotificationRecorder;
+import io.synap.server.core.time.NodeClock;
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.topology.ShardNotServedException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +40,10 @@ import org.jspecify.annotations.Nullable;
  * <p>For each batch of requests, call {@link #tick} once. Before each write, call {@link #hasLogSpace}; if it returns false,
  * stop and continue after {@link #whenLogSpace}. At the end call {@link #endBatch}. The results may be sent to the client once
  * {@link DataNode#synced} has reached {@link #takeAwaited}.
+ *
+ * <p>A read locks one shard: every {@code open…} and {@code peek…} must be followed by {@link #close}, in a finally block.
  */
-public final class ShardAccessor extends TransactionalShardAccessor {
+public final class ShardAccessor {
     private static final int SCRATCH_KEPT_BYTES_MAX = 1024 * 1024;
     private static final long LOG_SPACE_SECONDS_MAX = 10;
 
@@ -37,18 +54,76 @@ public final class ShardAccessor extends TransactionalShardAccessor {
     private final IdempotentWriteStamper session;
     private final LogWriterWaker waker;
     private final RoomKeyspaceAdapter rooms;
+    private final ShardBatchWriter batches;
+    private final @Nullable WriteAheadLog log;
+    private final LogSpaceGuard space;
+    private @Nullable ShardTransaction spare;
+
+    final DataNode node;
+    final LogPositionTracker progress;
+    ShardTransaction transaction;
+    /** That of {@link #transaction}. */
+    private KeyspaceNotificationRecorder notifications;
+    /** Whether the thread may wait for a shard that is held for long; an event loop may not. */
+    boolean mayBlock = true;
+    /** See {@link DataNode#newAccessForMetrics}. */
+    boolean visits;
+    /** The time of the current batch. */
+    long now;
+
+    private final BatchClock time;
+    private final CrossShardKeyScanner keys;
+    private @Nullable Shard open;
+    private @Nullable KeyspaceEventType event;
+    private int database;
+
+    /** The shards that the present command has used by a name; bit i is shard i. */
+    private long used;
+
+    /** Whether the present command has changed something that must not be changed twice. */
+    private boolean hasChanged;
+
+    /** Grows with each write of a command. */
+    private long changes;
+
+    /** The shards that it has asked for without success. */
+    private long refused;
+
+    /** See {@link #fenceShards}. */
+    private long fencedShards;
 
     ShardAccessor(DataNode node, WriteAdmissionControl admission) {
-        super(node);
+        this.node = node;
+        this.time = new BatchClock(node.time());
+        this.progress = new LogPositionTracker(node);
+        this.keys = new CrossShardKeyScanner(node, progress, this);
+        this.transaction = new ShardTransaction(node);
+        this.notifications = transaction.notifications;
+        this.log = node.log();
+        this.space = new LogSpaceGuard(log);
         this.admission = admission;
         this.expired = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
         this.waker = new LogWriterWaker(log, node.repliesAwaitSync());
         this.session = new IdempotentWriteStamper(node);
         this.rooms = new RoomKeyspaceAdapter(node, this);
+        this.batches = new ShardBatchWriter(node, this, admission, session);
         tick();
     }
 
-    @Override
+    public ShardBatchWriter batches() {
+        return batches;
+    }
+
+    public CrossShardKeyScanner keys() {
+        return keys;
+    }
+
+    /** The current transaction, see {@link #begin}. */
+    public ShardTransaction transaction() {
+        return transaction;
+    }
+
+    /** The rules for rooms as keys. */
     public RoomKeyspaceAdapter rooms() {
         return rooms;
     }
@@ -56,10 +131,476 @@ public final class ShardAccessor extends TransactionalShardAccessor {
     /** Reads the clock for the operations that follow. Once per batch is enough. */
     public void tick() {
         if (!isInTransaction()) {
-            readClock();
+            now = time.tick();
         }
         admission.tick();
     }
+
+    /** The database of the keys and rooms that are read and written. */
+    public int database() {
+        return database;
+    }
+
+    /** Changes the database, also within a transaction. A shard that was obtained earlier must be obtained again. */
+    public void select(int number) {
+        database = number;
+    }
+
+    /** Names the event of the next operation of this command, for notifications and the change feed. */
+    public void event(KeyspaceEventType next) {
+        event = next;
+    }
+
+    /** Gives an operation its event, and the database if it is one on keys or rooms. */
+    void stamp(long operation) {
+        if (event != null) {
+            event.writeTo(operation);
+            event = null;
+        }
+        if (database != 0 && OperationType.isOfDatabase(EncodedOperation.type(operation))) {
+            EncodedOperation.setDatabase(operation, database);
+        }
+        ensureLevel(operation);
+    }
+
+    void ensureLevel(long operation) {
+        node.featureLevel().use(EncodedOperation.level(operation), node.leadership() != null);
+    }
+
+    /** The time of the current batch, on the scale of all times in the state. See {@link NodeClock}. */
+    public long now() {
+        return now;
+    }
+
+    /** Converts a time of the state to the wall clock, for clients. 0 and the maximum mean no time, and stay as they are. */
+    public long toWall(long stateMillis) {
+        return time.toWall(stateMillis);
+    }
+
+    /** Converts a client's time, which is by the wall clock, to the state's scale; the result is at least 1. */
+    public long ofWall(long wallMillis) {
+        return time.ofWall(wallMillis);
+    }
+
+    /** Prefetches memory for the keys of the next operations. */
+    public CpuCachePrefetcher newLookahead() {
+        return new CpuCachePrefetcher(node.engine());
+    }
+
+    /**
+     * Locks the shard of a name and returns it. {@link #close} must follow.
+     *
+     * @throws ShardNotServedException if this node does not serve it; then no shard is locked
+     */
+    public Shard open(long name, int length) {
+        return opened(lockNamed(name, length));
+    }
+
+    private Shard lockNamed(long name, int length) {
+        int index = HashSlots.shardOf(name, length);
+        used |= 1L << index;
+        return lockServed(index);
+    }
+
+    /** Locks a shard if this node serves it. The check comes first too, because a shard that arrives can be locked for long. */
+    Shard lockServed(int index) {
+        Shard shard = node.shard(index);
+        while (true) {
+            if (shard.isServed() && (fencedShards & 1L << index) == 0) {
+                acquire(shard);
+                if (shard.isServed()) {
+                    return shard;
+                }
+                shard.unlock();
+            }
+            ensureServed(1L << index);
+        }
+    }
+
+    /**
+     * Locks a shard of the node; {@link Shard#unlock} must follow. A transaction keeps the shard until its end.
+     *
+     * @throws ShardBusyException if a script holds it
+     */
+    void acquire(Shard shard) {
+        if (transaction.depth != 0) {
+            transaction.locks.takeMore(1L << shard.index());
+        }
+        if (visits) {
+            shard.locking().visit();
+        } else if (!shard.locking().lockUnless(mayBlock ? Integer.MAX_VALUE : ShardLock.LONG)) {
+            throw node.longScriptLocks().busy();
+        }
+        shard.selectDatabase(database);
+    }
+
+    /** Whether {@link #begin} was called, and not yet {@link #commit}. */
+    public boolean isInTransaction() {
+        return transaction.depth != 0;
+    }
+
+    /** Enqueues the recorded notifications, unless a transaction does so at its end. */
+    void commitNotifications(int shard) {
+        if (transaction.depth == 0) {
+            notifications.commit(progress.seen(shard));
+        }
+    }
+
+    /**
+     * Checks that this node serves a set of shards; bit i is shard i. Without their locks that can change at any time.
+     *
+     * @throws SynapException {@link ShardNotServedException}, or CROSS_SLOT if they are in several groups
+     */
+    public void ensureServed(long shards) {
+        ensureServed(shards, -1);
+    }
+
+    /** @param slot one in these shards, which clients of the Redis protocol are told; -1 for any */
+    public void ensureServed(long shards, int slot) {
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            if (!node.shard(Long.numberOfTrailingZeros(rest)).isServed()) {
+                SynapException refusal = node.groups().refusal(shards, slot);
+                if (refusal != null) {
+                    refused = shards;
+                    throw refusal;
+                }
+            }
+        }
+        if ((shards & fencedShards) != 0) {
+            refused = shards;
+            throw ShardNotServedException.moving(Long.numberOfTrailingZeros(shards & fencedShards));
+        }
+        used |= shards;
+    }
+
+    /** A command begins, see {@link #refusalToRepeat}. */
+    public void beginCommand() {
+        used = 0;
+        event = null;
+        hasChanged = false;
+        refused = 0;
+    }
+
+    /** Whether the present command has changed something, so that it must not be executed again. */
+    public boolean hasChanged() {
+        return hasChanged;
+    }
+
+    void markChanged() {
+        hasChanged = true;
+        changes++;
+    }
+
+    /** A number that differs after a command has changed something. */
+    public long changes() {
+        return changes;
+    }
+
+    /** Treats shards as moving until the next call, because earlier requests of the client for them are in another group. */
+    public void fenceShards(long shards) {
+        fencedShards = shards;
+    }
+
+    /** The shards that the present command has asked for without success; bit i is shard i. */
+    public long refusedShards() {
+        return refused;
+    }
+
+    /**
+     * Why no other group can execute the present command, which needs a shard that is not served here; null if one can. The command may
+     * have created a queue or a room.
+     */
+    public @Nullable SynapException refusalToRepeat(int shard) {
+        if (hasChanged) {
+            return new SynapException(
+                    ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
+        }
+        return (used & ~(1L << shard) & node.groups().served()) == 0 ? null : new SynapException(ErrorCode.CROSS_SLOT);
+    }
+
+    /** As {@link #open}, for a shard by its index. One that is not served here is empty. */
+    public Shard openAt(int index) {
+        Shard shard = node.shard(index);
+        if (shard.isServed()) {
+            acquire(shard);
+        } else {
+            shard = node.engine().absent();
+            shard.lock();
+        }
+        return opened(shard);
+    }
+
+    /** As {@link #openAt}, but null if it is not served here. {@link #close} must follow in any case. */
+    public @Nullable Shard openIfServed(int index) {
+        return openAt(index).equals(node.shard(index)) && openShard().isServed() ? openShard() : null;
+    }
+
+    /** The results depend on all that was executed until now. */
+    public void observeAll() {
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            progress.observe(index);
+        }
+    }
+
+    private Shard opened(Shard shard) {
+        open = shard;
+        progress.observe(shard.index());
+        return shard;
+    }
+
+    /** The shard that is open. */
+    public Shard openShard() {
+        Shard shard = open;
+        if (shard == null) {
+            throw new IllegalStateException("no shard is open");
+        }
+        shard.selectDatabase(database);
+        return shard;
+    }
+
+    /** Unlocks the shard that is open; there is none if it is served elsewhere. */
+    public void close() {
+        Shard shard = open;
+        open = null;
+        if (shard != null) {
+            shard.unlock();
+        }
+    }
+
+    /**
+     * Finds an entry, 0 if it is absent, and keeps its shard locked. {@link #close} must follow. If it is found, the results may show
+     * nothing else of the shard.
+     */
+    public long openEntry(long key, int keyLength) {
+        Shard shard = lockNamed(key, keyLength);
+        open = shard;
+        long entry = shard.find(key, keyLength, now);
+        progress.observe(shard.index(), entry);
+        return entry;
+    }
+
+    /**
+     * As {@link #openEntry(long, int)}, for a key of one type.
+     *
+     * @throws SynapException WRONG_TYPE if it has another type, or if only a room has the name; then no shard is open
+     */
+    public long openEntry(long key, int keyLength, ValueType type) {
+        long entry = openEntry(key, keyLength);
+        if (!hasType(openShard(), entry, key, keyLength, type)) {
+            close();
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+        return entry;
+    }
+
+    /**
+     * As {@link #findLocked(long, int)}, for a key of one type.
+     *
+     * @throws SynapException WRONG_TYPE if it has another type, or if only a room has the name
+     */
+    public long findLocked(long key, int keyLength, ValueType type) {
+        long entry = findLocked(key, keyLength);
+        if (!hasType(shard(HashSlots.shardOf(key, keyLength)), entry, key, keyLength, type)) {
+            throw new SynapException(ErrorCode.WRONG_TYPE);
+        }
+        return entry;
+    }
+
+    private boolean hasType(Shard shard, long entry, long key, int keyLength, ValueType type) {
+        return entry != 0 ? KeyValueEntry.type(entry) == type : rooms().find(shard, key, keyLength) == null;
+    }
+
+    /** Whether a shard that this accessor has locked has a key, or a room that counts as one. */
+    public boolean existsLocked(long key, int keyLength) {
+        return findLocked(key, keyLength) != 0
+                || rooms().find(shard(HashSlots.shardOf(key, keyLength)), key, keyLength) != null;
+    }
+
+    /** Locks the shard of a room, and returns the room; null if it is absent or expired. {@link #close} must follow. */
+    public @Nullable StreamRoom openRoom(long name, int length) {
+        return open(name, length).streams().find(name, length, now);
+    }
+
+    /** As {@link #openEntry}, without an effect on the key's access statistics. */
+    public long peekEntry(long key, int keyLength) {
+        return open(key, keyLength).peek(key, keyLength, now);
+    }
+
+    /** Whether a key exists. Locks its shard, without an effect on the key's access statistics. */
+    public boolean isPresent(long key, int keyLength) {
+        Shard shard = node.shard(HashSlots.shardOf(key, keyLength));
+        acquire(shard);
+        try {
+            return shard.peek(key, keyLength, now) != 0;
+        } finally {
+            shard.unlock();
+        }
+    }
+
+    /** A shard by its index, to be read while this accessor has locked it. */
+    public Shard shard(int index) {
+        Shard shard = node.shard(index);
+        if ((transaction.locks.held() & 1L << index) != 0) {
+            shard.selectDatabase(database);
+        }
+        return shard;
+    }
+
+    /** Finds an entry in a shard that this accessor has locked; 0 if it is absent. */
+    public long findLocked(long key, int keyLength) {
+        return shard(HashSlots.shardOf(key, keyLength)).find(key, keyLength, now);
+    }
+
+    /** Whether notifications of missed keys are subscribed to. */
+    public boolean notifiesMisses() {
+        return notifications.wantsMisses();
+    }
+
+    /** Reports that a key was read and does not exist. The key's shard must be locked by this accessor. */
+    public void missed(long key, int keyLength) {
+        if (notifiesMisses()) {
+            int index = HashSlots.shardOf(key, keyLength);
+            notifications.missed(node.shard(index), database, key, keyLength, now);
+            commitNotifications(index);
+        }
+    }
+
+    /** The next write returns the old value to a client, so that an absent key counts as a miss. */
+    public void readsOld() {
+        notifications.readsOld();
+    }
+
+    /** The approximate number of queues. */
+    public int queueCount() {
+        return node.engine().queueCount();
+    }
+
+    /** The approximate number of shared groups. */
+    public int sharedGroupCount() {
+        return node.engine().sharedGroupCount();
+    }
+
+    /** Which shard groups serve which shards. */
+    public ShardGroupTopology groups() {
+        return node.groups();
+    }
+
+    /** Clients that wait for a queue or a room. */
+    public BlockedClientRegistry waiters() {
+        return node.waiters();
+    }
+
+    /** The messages that live subscriptions hold. */
+    public UnackedDeliveryTracker deliveries() {
+        return node.deliveries();
+    }
+
+    // --- Transactions ---
+
+    /**
+     * Begins a transaction: locks a set of shards, in which bit i is shard i. {@link #commit} must follow in a finally
+     * block. Until then all reads and writes work as usual, the time stands still, and what is applied is collected for
+     * one record of the log. Nothing is ever undone, so a command must check everything before its first write.
+     * Transactions nest.
+     *
+     * <p>A transaction takes other shards when it uses them, but that can fail with {@link ShardBusyException}. Only
+     * the first write is refused for lack of memory, and keys are evicted after the transaction.
+     *
+     * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no transaction has started
+     */
+    public void begin(long shards) {
+        begin(shards, false);
+    }
+
+    /**
+     * @param expands whether it can take any further shard; one such transaction runs at a time, and none begins while
+     *     one is paused
+     */
+    public void begin(long shards, boolean expands) {
+        ensureServed(shards);
+        transaction.enter(shards, expands, mayBlock, now);
+        try {
+            ensureServed(shards);
+            if (expands) {
+                node.longScriptLocks().ensureNonePaused();
+            }
+        } catch (SynapException refused) {
+            commit();
+            throw refused;
+        }
+    }
+
+    /** Ends a transaction. The outermost one appends its record and releases the locks. */
+    public void commit() {
+        if (--transaction.depth > 0) {
+            return;
+        }
+        long safe;
+        try {
+            if (log != null && transaction.written != 0) {
+                long position = log.append(transaction.record);
+                space.appended(transaction.record.bytes());
+                progress.wroteAll(transaction.written, position);
+            }
+            safe = progress.observeAll(transaction.locks.held());
+            notifications.commit(safe);
+        } catch (Throwable fault) {
+            throw node.fault(fault);
+        } finally {
+            transaction.end();
+        }
+        List<LongConsumer> actions = transaction.actions;
+        if (!actions.isEmpty()) {
+            transaction.actions = new ArrayList<>();
+            actions.forEach(action -> action.accept(safe));
+        }
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the transaction has written so much that no further command may write */
+    public void ensureTransactionCapacity() {
+        transaction.ensureCapacity(transactionLimit());
+    }
+
+    public TransactionSizeLimit transactionLimit() {
+        return node.transactionLimit;
+    }
+
+    /**
+     * Takes an expanding transaction from this accessor, between two of its commands. Its shards are held for long from
+     * then on: commands that need them get {@link ShardBusyException}. The accessor of any thread can {@link #resume}
+     * it, and one has to commit it.
+     */
+    public ShardTransaction pause() {
+        ShardTransaction paused = transaction;
+        paused.locks.pause();
+        use(spare == null ? new ShardTransaction(node) : spare);
+        spare = null;
+        now = time.tick();
+        return paused;
+    }
+
+    /**
+     * Continues a paused transaction, at the time at which it has started. This accessor must not be in a transaction.
+     */
+    public void resume(ShardTransaction paused) {
+        spare = transaction;
+        use(paused);
+        paused.locks.resume();
+        now = paused.record.time();
+    }
+
+    private void use(ShardTransaction next) {
+        notifications.endBatch();
+        transaction = next;
+        notifications = next.notifications;
+    }
+
+    /** As {@link #begin}, wherever the shards are served. */
+    public void lockAny(long shards) {
+        transaction.enter(shards, false, mayBlock, now);
+    }
+
+    // --- Writes ---
 
     /** A buffer of at least this size, to encode an operation in; valid until the next call. */
     public long scratch(long bytes) {
@@ -107,7 +648,7 @@ public final class ShardAccessor extends TransactionalShardAccessor {
     /** Makes sure that the log has space for one more operation than {@link #hasLogSpace} was called for. */
     void ensureLogSpace() {
         // A transaction is one record, and must not stop halfway.
-        if (!hasTransactionWritten()) {
+        if (!transaction.hasWritten()) {
             space.ensure();
         }
     }
@@ -191,7 +732,7 @@ public final class ShardAccessor extends TransactionalShardAccessor {
                 meetsRoom = true;
             } else if (isInTransaction()) {
                 transaction.ensureCapacity(1, EncodedOperation.length(operation));
-                applyInTransaction(shard, operation, sink, false);
+                var _ = applyInTransaction(shard, operation, sink, false);
             } else {
                 notifications.apply(shard, operation, now, outcome, sink);
                 append(shard, operation);
@@ -250,49 +791,12 @@ public final class ShardAccessor extends TransactionalShardAccessor {
     }
 
     /**
-     * Executes several operations as one: all shards are locked in order, and the log has one record.
-     *
-     * @param onlyIfAllAbsent whether to do nothing if one of the keys exists
-     * @return whether the operations were executed
-     */
-    public boolean writeAll(OperationBatch operations, boolean onlyIfAllAbsent) {
-        node.ensureServing();
-        ensureLogSpace();
-        ensureServed(operations.shards());
-        stamp(operations);
-        OperationBatch batch = session.stamped(operations);
-        session.admit(admission, operations, batch, onlyIfAllAbsent, this);
-        long shards = batch.shards();
-        lock(shards);
-        try {
-            if (session.isRepeat(batch)) {
-                progress.wroteBefore(Long.numberOfTrailingZeros(shards));
-                return true;
-            }
-            if (onlyIfAllAbsent && batch.anyKey((key, length) -> existsLocked(key, length))) {
-                return false;
-            }
-            rooms.removeConflictingRooms(batch);
-            applyAll(batch, transaction.depth == 1);
-            return true;
-        } finally {
-            unlock(shards);
-        }
-    }
-
-    /**
-     * Makes sure that queues, rooms and topics can grow by this size, before {@link #applyLocked}.
+     * Makes sure that queues, rooms and topics can grow by this size, before {@link ShardBatchWriter#applyLocked}.
      *
      * @throws SynapException OUT_OF_MEMORY if they cannot
      */
     public void admit(long bytes) {
         admission.admitBytes(bytes, this);
-    }
-
-    /** As {@link #admit(long)}, for the size of these operations. */
-    public void admit(OperationBatch batch) {
-        stamp(batch);
-        admission.admit(batch, false, this);
     }
 
     /** As {@link #admit(long)}, for an entry. The key {@code spared} is not evicted for it. */
@@ -307,32 +811,6 @@ public final class ShardAccessor extends TransactionalShardAccessor {
         admission.admitRemoval();
     }
 
-    /** Applies and logs operations whose shards are all locked by this accessor. */
-    public void applyLocked(OperationBatch batch) {
-        session.ensureNone();
-        stamp(batch);
-        admission.admitOnDisk(batch);
-        transaction.locks.takeMore(batch.shards());
-        rooms.removeConflictingRooms(batch);
-        applyAll(batch, false);
-    }
-
-    void applyAll(OperationBatch batch, boolean stays) {
-        node.ensureServing();
-        ensureServed(batch.shards());
-        hasChanged = true;
-        changes++;
-        transaction.ensureCapacity(batch.count(), batch.bytes());
-        try {
-            for (int i = 0; i < batch.count(); i++) {
-                long operation = batch.operation(i);
-                applyInTransaction(node.shardOf(operation), operation, ValueSink.NONE, stays);
-            }
-        } catch (Throwable fault) {
-            throw node.fault(fault);
-        }
-    }
-
     /** Applies and logs an operation of a move. The shard is locked by this accessor. */
     public void move(int index, long operation) {
         node.ensureServing();
@@ -345,50 +823,8 @@ public final class ShardAccessor extends TransactionalShardAccessor {
         }
     }
 
-    /** Removes all keys as one operation; returns how many there were. */
-    public long flushAll(long flushOperation) {
-        ensureServing();
-        session.ensureNone();
-        stamp(flushOperation);
-        long shards = lockServed();
-        try {
-            return applyToAll(flushOperation, shards);
-        } finally {
-            unlock(shards);
-        }
-    }
-
-    /**
-     * Changes the node while no shard is in use.
-     *
-     * @param operation is then executed on every shard, as one; 0 for none
-     */
-    void changeAll(Runnable change, long operation) {
-        lockAny(-1L);
-        try {
-            change.run();
-            if (operation != 0) {
-                var _ = applyToAll(operation, node.groups().served());
-            }
-        } finally {
-            unlock(-1L);
-        }
-        endBatch();
-    }
-
-    /** Applies an operation without a key to a set of shards, all of which are locked; returns the sum of the outcomes. */
-    long applyToAll(long operation, long shards) {
-        node.ensureServing();
-        long sum = 0;
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            applyInTransaction(node.shard(Long.numberOfTrailingZeros(rest)), operation, ValueSink.NONE, false);
-            sum += outcome.applied() ? outcome.number() : 0;
-        }
-        return sum;
-    }
-
     /** @param stays see {@link ShardTransaction#add} */
-    private void applyInTransaction(Shard shard, long operation, ValueSink sink, boolean stays) {
+    OperationOutcome applyInTransaction(Shard shard, long operation, ValueSink sink, boolean stays) {
         notifications.apply(shard, operation, now, outcome, sink);
         if (outcome.applied()) {
             transaction.add(shard, operation, stays || log == null);
@@ -396,6 +832,7 @@ public final class ShardAccessor extends TransactionalShardAccessor {
         } else if (outcome.deduplicated()) {
             progress.wroteBefore(shard.index());
         }
+        return outcome;
     }
 
     /** Ends a batch: wakes the log's writer for the appended operations, and releases a large scratch buffer. */
@@ -435,7 +872,7 @@ public final class ShardAccessor extends TransactionalShardAccessor {
         try {
             progress.wroteBefore(shard);
         } finally {
-            unlock(1L << shard);
+            commit();
         }
     }
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * The locks and the log record of the operations between {@link TransactionalShardAccessor#begin} and {@link TransactionalShardAccessor#commit}.
+ * The locks and the log record of the operations between {@link ShardAccessor#begin} and {@link ShardAccessor#commit}.
  * Confined to one thread at a time; reused.
  */
 public final class ShardTransaction {
@@ -35,7 +35,7 @@ public final class ShardTransaction {
     final KeyspaceNotificationRecorder notifications;
     final RecordBuilder record = new RecordBuilder();
 
-    /** The number of calls of {@link TransactionalShardAccessor#begin} without a commit. */
+    /** The number of calls of {@link ShardAccessor#begin} without a commit. */
     int depth;
 
     /** The shards that were changed. */
@@ -44,7 +44,7 @@ public final class ShardTransaction {
     /** The memory that was admitted although it was not free. */
     long overcommit;
 
-    /** See {@link TransactionalShardAccessor#afterCommit}. */
+    /** See {@link #afterCommit}. */
     List<LongConsumer> actions = new ArrayList<>();
 
     private final NativeBuffer kept = new NativeBuffer(KEPT_BYTES);
@@ -92,6 +92,34 @@ public final class ShardTransaction {
         RawMemory.copy(operation, next, length);
         next += length;
         return next - length;
+    }
+
+    /**
+     * Runs an action after the transaction, with the log position that must be synced before a client may learn of the
+     * transaction; 0 for none.
+     */
+    public void afterCommit(LongConsumer action) {
+        actions.add(action);
+    }
+
+    /** The number of operations that the transaction has applied. */
+    public int operations() {
+        return record.count();
+    }
+
+    /** Whether the transaction has changed something. */
+    public boolean hasWritten() {
+        return written != 0;
+    }
+
+    void enter(long shards, boolean expands, boolean mayBlock, long now) {
+        if (depth == 0) {
+            locks.take(shards, expands, mayBlock);
+            record.begin(now);
+        } else {
+            locks.takeMore(shards);
+        }
+        depth++;
     }
 
     /** Releases the locks and the memory. */

@@ -166,7 +166,7 @@ final class CompletionRoomWriter {
         batch.clear();
         batch.add(new StreamOperation.Delete(removed));
         access.ensureServing();
-        access.lock(1L << shard);
+        access.begin(1L << shard);
         try {
             StreamRoom room = access.shard(shard)
                     .streams()
@@ -174,10 +174,10 @@ final class CompletionRoomWriter {
             if (room == null || !isIdle(room)) {
                 return false;
             }
-            access.applyLocked(batch);
+            access.batches().applyLocked(batch);
             return true;
         } finally {
-            access.unlock(1L << shard);
+            access.commit();
         }
     }
 }

@@ -97,7 +97,7 @@ public final class KeyDumpRestorer {
         for (int i = 0; i < batch.count(); i++) {
             (i == creation ? KeyspaceEventType.RESTORE : KeyspaceEventType.NONE).writeTo(batch.operation(i));
         }
-        access.admit(batch);
+        access.batches().admit(batch);
     }
 
     /** Returns false if the payload has something that is not supported, such as a part above the limit. */
@@ -213,10 +213,10 @@ public final class KeyDumpRestorer {
                 removal.clear();
                 access.rooms()
                         .addRemoval(removal, List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
-                access.applyLocked(removal);
+                access.batches().applyLocked(removal);
             }
         }
-        access.applyLocked(batch);
+        access.batches().applyLocked(batch);
     }
 
     /** Releases the memory. */

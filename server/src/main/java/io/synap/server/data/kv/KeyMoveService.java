@@ -174,7 +174,7 @@ public final class KeyMoveService {
         }
         // The operations have their databases already.
         access.select(0);
-        access.applyLocked(batch);
+        access.batches().applyLocked(batch);
         return Move.DONE;
     }
 

@@ -82,7 +82,7 @@ final class KeyScanPageWriter implements IncrementalReply {
             int hint = Math.min(STEP_KEYS, limit - found);
             int shard = ScanCursorCodec.shardOf(from);
             boolean served = access.shard(shard).isServed();
-            cursor = access.scan(from, hint, entry -> visit(out, entry));
+            cursor = access.keys().scan(from, hint, entry -> visit(out, entry));
             if (!served || !access.shard(shard).isServed()) {
                 out.truncate(sizeBefore);
                 found = foundBefore;

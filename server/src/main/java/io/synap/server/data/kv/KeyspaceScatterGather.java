@@ -59,7 +59,7 @@ public final class KeyspaceScatterGather {
         questions.onShards(RANDOM, (access, shards, question, out) -> {
             byte[][] key = {NOTHING};
             long[] count = {0};
-            access.randomEntry(question.readLong(), entry -> {
+            access.keys().randomEntry(question.readLong(), entry -> {
                 key[0] = keyOf(entry);
                 count[0] = 1;
             });
@@ -194,7 +194,7 @@ public final class KeyspaceScatterGather {
                     return;
                 }
                 List<Bytes> keys = new ArrayList<>();
-                position = access.scan(position, Math.min(STEP_KEYS, left), entry -> {
+                position = access.keys().scan(position, Math.min(STEP_KEYS, left), entry -> {
                     visited[0]++;
                     if (filter.matches(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry))) {
                         keys.add(Bytes.of(keyOf(entry)));

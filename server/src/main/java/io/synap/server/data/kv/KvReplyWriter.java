@@ -236,6 +236,7 @@ public final class KvReplyWriter {
     private void randomKey(ResultEncoder out) {
         int before = out.size();
         store.access()
+                .keys()
                 .randomEntry(
                         random.nextLong(),
                         entry -> ValueJson.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
@@ -267,7 +268,7 @@ public final class KvReplyWriter {
     }
 
     long keyCount() {
-        return store.access().keyCount();
+        return store.access().keys().keyCount();
     }
 
     void stats(ResultEncoder out) {

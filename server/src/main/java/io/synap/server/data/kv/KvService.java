@@ -83,7 +83,7 @@ public final class KvService {
         int length = key.length();
         long shard = 1L << HashSlots.shardOf(address, length);
         access.ensureServing();
-        access.lock(shard);
+        access.begin(shard);
         try {
             long entry = access.findLocked(address, length, ValueType.STRING);
             if (entry == 0) {
@@ -93,10 +93,10 @@ public final class KvService {
             reader.value(entry);
             batch.clear();
             batch.add(OperationType.EXPIRE, withDeadline(deadline), address, length, 0, 0, deadline, 0);
-            access.applyLocked(batch);
+            access.batches().applyLocked(batch);
             return true;
         } finally {
-            access.unlock(shard);
+            access.commit();
         }
     }
 
@@ -180,7 +180,7 @@ public final class KvService {
     /** Sets all keys of the batch in one step. Returns false, and sets none, if one exists that must be absent. */
     public boolean setAll(boolean onlyIfAllAbsent) {
         try {
-            return access.writeAll(batch, onlyIfAllAbsent);
+            return access.batches().writeAll(batch, onlyIfAllAbsent);
         } finally {
             batch.clear();
         }
@@ -195,7 +195,7 @@ public final class KvService {
     public long flushAll() {
         long operation = access.scratch(EncodedOperation.PREFIX_BYTES_MAX);
         EncodedOperation.putPrefix(operation, OperationType.FLUSH, 0, 0, 0, 0, 0);
-        return access.flushAll(operation);
+        return access.batches().flushAll(operation);
     }
 
     private OperationOutcome write(

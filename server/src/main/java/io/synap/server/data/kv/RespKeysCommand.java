@@ -54,7 +54,7 @@ final class RespKeysCommand {
         }
         try {
             do {
-                keys.cursor = call.access().scan(keys.cursor, STEP_KEYS, keys.collector, keys.collector::room);
+                keys.cursor = call.access().keys().scan(keys.cursor, STEP_KEYS, keys.collector, keys.collector::room);
             } while (keys.cursor != 0);
             keys.write(call.reply());
         } finally {
@@ -107,7 +107,7 @@ final class RespKeysCommand {
         connection.client().use(access);
         int steps = 0;
         do {
-            cursor = access.scan(cursor, STEP_KEYS, collector, collector::room);
+            cursor = access.keys().scan(cursor, STEP_KEYS, collector, collector::room);
             steps++;
         } while (cursor != 0 && (steps % STEPS_PER_LOOK != 0 || System.nanoTime() - untilNanos < 0));
         awaited = Math.max(awaited, access.takeAwaited());

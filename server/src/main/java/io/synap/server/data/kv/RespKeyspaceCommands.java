@@ -58,7 +58,7 @@ final class RespKeyspaceCommands {
         try {
             KeyCollector collector = new KeyCollector(keys, call.allowed(), match, type);
             do {
-                cursor = call.access().scan(cursor, count - collector.visited, collector, collector::room);
+                cursor = call.access().keys().scan(cursor, count - collector.visited, collector, collector::room);
             } while (cursor != 0 && collector.visited < count);
             call.reply().array(2);
             call.reply().bulk(Long.toUnsignedString(cursor));
@@ -73,7 +73,7 @@ final class RespKeyspaceCommands {
     private void randomKey(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
         KeyCollector one = new KeyCollector(reply, ResourceAccessFilter.ALL, null, null);
-        call.access().randomEntry(random.nextLong(), one, one::room);
+        call.access().keys().randomEntry(random.nextLong(), one, one::room);
         if (one.taken == 0) {
             reply.nullBulk();
         }

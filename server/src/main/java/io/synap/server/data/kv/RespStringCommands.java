@@ -69,13 +69,13 @@ final class RespStringCommands {
             shards |= 1L << HashSlots.shardOf(call.key(i), call.length(i));
         }
         ShardAccessor access = call.access();
-        access.lock(shards);
+        access.begin(shards);
         try {
             for (int i = 1; i <= keys; i++) {
                 valueOrNull(call, i, access.findLocked(call.key(i), call.length(i)), call.reply());
             }
         } finally {
-            access.unlock(shards);
+            access.commit();
         }
     }
 

@@ -3,6 +3,7 @@ package io.synap.server.data.kv;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.CrossShardKeyScanner;
 import io.synap.server.core.node.ShardAccessor;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +21,7 @@ final class ScanCursorCodec {
     }
 
     /**
-     * The position for {@link ShardAccessor#scan}; only its shard is valid if another group serves that.
+     * The position for {@link CrossShardKeyScanner#scan}; only its shard is valid if another group serves that.
      *
      * @throws SynapException INVALID_CURSOR
      */

@@ -185,7 +185,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             });
         };
         if (call.access().isInTransaction()) {
-            call.access().afterCommit(send);
+            call.access().transaction().afterCommit(send);
         } else {
             send.accept(0);
         }

@@ -64,7 +64,7 @@ public final class ExclusiveGroupService {
         long locked = shards.shardOf(group) | shards.shardOf(sourceName);
         access.ensureServed(locked);
         access.admit(group.length() + sourceName.length() + (long) GROUP_BYTES + 16L * limits.partitionsMax());
-        access.lock(locked);
+        access.begin(locked);
         try {
             if (shards.lockedGroup(group) != null) {
                 throw new SynapException(ErrorCode.GROUP_EXISTS);
@@ -76,9 +76,9 @@ public final class ExclusiveGroupService {
             batch.clear();
             batch.add(
                     new TopicOperation.CreateGroup(group, source, sourceName, present, strategy, sessionTimeoutMillis));
-            access.applyLocked(batch);
+            access.batches().applyLocked(batch);
         } finally {
-            access.unlock(locked);
+            access.commit();
         }
     }
 

@@ -110,8 +110,8 @@ public final class TopicService {
             locked |= shards.shardOf(room);
         }
         access.ensureServed(locked);
-        access.admit(batch);
-        access.lock(locked);
+        access.batches().admit(batch);
+        access.begin(locked);
         try {
             if (shards.lockedTopic(topic) != null) {
                 throw new SynapException(ErrorCode.TOPIC_EXISTS);
@@ -122,9 +122,9 @@ public final class TopicService {
                     throw new SynapException(ErrorCode.ROOM_EXISTS, "the room '" + room + "' exists");
                 }
             }
-            access.applyLocked(batch);
+            access.batches().applyLocked(batch);
         } finally {
-            access.unlock(locked);
+            access.commit();
         }
     }
 
@@ -189,7 +189,7 @@ public final class TopicService {
     }
 
     private Deletion deleteLocked(Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> groups) {
-        long locked = access.lockServed();
+        long locked = access.batches().lockServed();
         try {
             if (kind == Source.ROOM && shards.lockedRoom(source) == null) {
                 return Deletion.ABSENT;
@@ -213,10 +213,10 @@ public final class TopicService {
             if (kind == Source.ROOM) {
                 addResets(source, locked);
             }
-            access.applyLocked(batch);
+            access.batches().applyLocked(batch);
             return Deletion.DONE;
         } finally {
-            access.unlock(locked);
+            access.commit();
         }
     }
 
@@ -362,9 +362,9 @@ public final class TopicService {
             locked |= shards.shardOf(room);
         }
         access.ensureServed(locked);
-        access.admit(batch);
+        access.batches().admit(batch);
         long[] offsets = new long[published.size()];
-        access.lock(locked);
+        access.begin(locked);
         try {
             for (int i = 0; i < offsets.length; i++) {
                 StreamRoom room = shards.lockedRoom(published.get(i));
@@ -373,9 +373,9 @@ public final class TopicService {
                 }
                 offsets[i] = room.appendOffset();
             }
-            access.applyLocked(batch);
+            access.batches().applyLocked(batch);
         } finally {
-            access.unlock(locked);
+            access.commit();
         }
         for (int i = 0; i < offsets.length; i++) {
             appended.accept(batch.operation(i));

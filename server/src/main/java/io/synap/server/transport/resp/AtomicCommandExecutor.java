@@ -124,7 +124,7 @@ public final class AtomicCommandExecutor {
         RespClientState client = caller.client();
         String enclosing = client.lastCommand();
         int errors = reply.errors();
-        int operations = access.transactionOperations();
+        int operations = access.transaction().operations();
         try {
             call.begin(caller, arguments, command);
             handle(call, command);
@@ -134,7 +134,7 @@ public final class AtomicCommandExecutor {
             }
         } catch (SynapException error) {
             reply.rewind();
-            if (error instanceof ShardBusyException && access.transactionOperations() == operations) {
+            if (error instanceof ShardBusyException && access.transaction().operations() == operations) {
                 throw error;
             }
             if (error.code() == ErrorCode.NO_PERMISSION) {

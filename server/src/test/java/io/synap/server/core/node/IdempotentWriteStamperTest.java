@@ -54,7 +54,7 @@ final class IdempotentWriteStamperTest {
         for (String key : keys) {
             batch.add(append(key));
         }
-        return access.writeAll(batch, onlyIfAllAbsent);
+        return access.batches().writeAll(batch, onlyIfAllAbsent);
     }
 
     private void within(long number) {
@@ -137,8 +137,8 @@ final class IdempotentWriteStamperTest {
         OperationBatch batch = new OperationBatch();
         batch.add(append("a"));
         within(1);
-        assertThatThrownBy(() -> access.applyLocked(batch)).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> access.flushAll(0)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> access.batches().applyLocked(batch)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> access.batches().flushAll(0)).isInstanceOf(IllegalStateException.class);
         assertThat(node.failure()).isNull();
     }
 
@@ -149,12 +149,12 @@ final class IdempotentWriteStamperTest {
             batch.add(append("k" + i % 100));
         }
         within(1);
-        assertThat(access.writeAll(batch, false)).isTrue();
+        assertThat(access.batches().writeAll(batch, false)).isTrue();
         within(1);
-        assertThat(access.writeAll(batch, false)).isTrue();
+        assertThat(access.batches().writeAll(batch, false)).isTrue();
         batch.add(append("one more"));
         within(2);
-        assertThat(refusal(() -> access.writeAll(batch, false))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+        assertThat(refusal(() -> access.batches().writeAll(batch, false))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
         access.within(null);
         assertThat(write("k0").number()).isEqualTo(657);
         assertThat(write("one more").number()).isEqualTo(1);

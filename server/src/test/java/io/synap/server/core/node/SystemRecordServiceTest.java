@@ -95,7 +95,7 @@ final class SystemRecordServiceTest {
             ShardAccessor access = server.node().newAccess();
             OperationBatch flush = new OperationBatch();
             flush.add(new KvOperation.Flush());
-            access.flushAll(flush.operation(0));
+            access.batches().flushAll(flush.operation(0));
             access.endBatch();
         }
         try (Server server = Server.open(folder, files)) {

@@ -59,7 +59,7 @@ final class CollectionStatsScan implements IncrementalReply {
     public boolean write(ResultEncoder out) {
         long began = System.nanoTime();
         do {
-            cursor = access.scan(cursor, STEP_KEYS, this::visit);
+            cursor = access.keys().scan(cursor, STEP_KEYS, this::visit);
             items += sketches.stream().mapToLong(cardinality).sum();
             sketches.clear();
         } while (cursor != 0 && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS);

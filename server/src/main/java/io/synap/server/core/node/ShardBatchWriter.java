@@ -1,0 +1,148 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.ValueSink;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+
+/** Writes several operations, or one to many shards, as one log record. Confined to the thread of its accessor. */
+public final class ShardBatchWriter {
+    private final DataNode node;
+    private final ShardAccessor access;
+    private final WriteAdmissionControl admission;
+    private final IdempotentWriteStamper session;
+
+    ShardBatchWriter(
+            DataNode node, ShardAccessor access, WriteAdmissionControl admission, IdempotentWriteStamper session) {
+        this.node = node;
+        this.access = access;
+        this.admission = admission;
+        this.session = session;
+    }
+
+    /**
+     * Executes several operations as one: all shards are locked in order, and the log has one record.
+     *
+     * @param onlyIfAllAbsent whether to do nothing if one of the keys exists
+     * @return whether the operations were executed
+     */
+    public boolean writeAll(OperationBatch operations, boolean onlyIfAllAbsent) {
+        node.ensureServing();
+        access.ensureLogSpace();
+        access.ensureServed(operations.shards());
+        stamp(operations);
+        OperationBatch batch = session.stamped(operations);
+        session.admit(admission, operations, batch, onlyIfAllAbsent, access);
+        long shards = batch.shards();
+        access.begin(shards);
+        try {
+            if (session.isRepeat(batch)) {
+                access.progress.wroteBefore(Long.numberOfTrailingZeros(shards));
+                return true;
+            }
+            if (onlyIfAllAbsent && batch.anyKey(access::existsLocked)) {
+                return false;
+            }
+            access.rooms().removeConflictingRooms(batch);
+            applyAll(batch, access.transaction().depth == 1);
+            return true;
+        } finally {
+            access.commit();
+        }
+    }
+
+    /** As {@link ShardAccessor#admit(long)}, for the size of these operations. */
+    public void admit(OperationBatch batch) {
+        stamp(batch);
+        admission.admit(batch, false, access);
+    }
+
+    /** Applies and logs operations whose shards are all locked by the accessor. */
+    public void applyLocked(OperationBatch batch) {
+        session.ensureNone();
+        stamp(batch);
+        admission.admitOnDisk(batch);
+        access.transaction().locks.takeMore(batch.shards());
+        access.rooms().removeConflictingRooms(batch);
+        applyAll(batch, false);
+    }
+
+    void applyAll(OperationBatch batch, boolean stays) {
+        node.ensureServing();
+        access.ensureServed(batch.shards());
+        access.markChanged();
+        access.transaction().ensureCapacity(batch.count(), batch.bytes());
+        try {
+            for (int i = 0; i < batch.count(); i++) {
+                long operation = batch.operation(i);
+                var _ = access.applyInTransaction(node.shardOf(operation), operation, ValueSink.NONE, stays);
+            }
+        } catch (Throwable fault) {
+            throw node.fault(fault);
+        }
+    }
+
+    /** Removes all keys as one operation; returns how many there were. */
+    public long flushAll(long flushOperation) {
+        access.ensureServing();
+        session.ensureNone();
+        access.stamp(flushOperation);
+        long shards = lockServed();
+        try {
+            return applyToAll(flushOperation, shards);
+        } finally {
+            access.commit();
+        }
+    }
+
+    /**
+     * Changes the node while no shard is in use.
+     *
+     * @param operation is then executed on every shard, as one; 0 for none
+     */
+    void changeAll(Runnable change, long operation) {
+        access.lockAny(-1L);
+        try {
+            change.run();
+            if (operation != 0) {
+                var _ = applyToAll(operation, node.groups().served());
+            }
+        } finally {
+            access.commit();
+        }
+        access.endBatch();
+    }
+
+    /** Applies an operation without a key to a set of shards, all of which are locked; returns the sum of the outcomes. */
+    long applyToAll(long operation, long shards) {
+        node.ensureServing();
+        long sum = 0;
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            OperationOutcome outcome = access.applyInTransaction(
+                    node.shard(Long.numberOfTrailingZeros(rest)), operation, ValueSink.NONE, false);
+            sum += outcome.applied() ? outcome.number() : 0;
+        }
+        return sum;
+    }
+
+    /**
+     * As {@link ShardAccessor#begin}, for all shards of this group; returns them.
+     *
+     * @throws SynapException SHARD_MOVING if one of them is leaving
+     */
+    public long lockServed() {
+        long shards = node.groups().served();
+        access.lockAny(shards);
+        if (shards == node.groups().served() && !node.groups().isAnyLeaving()) {
+            return shards;
+        }
+        access.commit();
+        throw new SynapException(ErrorCode.SHARD_MOVING);
+    }
+
+    private void stamp(OperationBatch batch) {
+        for (int i = 0; i < batch.count(); i++) {
+            access.stamp(batch.operation(i));
+        }
+    }
+}
