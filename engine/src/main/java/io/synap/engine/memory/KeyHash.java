@@ -53,6 +53,15 @@ public final class KeyHash {
         return fold(state ^ P1, number ^ P2) + P0;
     }
 
+    /** Mixes a byte string into a running hash. */
+    public static long mix(long state, byte[] bytes) {
+        long digest = mix(state, bytes.length);
+        for (byte each : bytes) {
+            digest = mix(digest, each);
+        }
+        return digest;
+    }
+
     private static long shortest(long address, int length) {
         return (long) RawMemory.getUnsignedByte(address) << 16
                 | (long) RawMemory.getUnsignedByte(address + (length >>> 1)) << 8

@@ -10,7 +10,7 @@ final class QueueDigest {
     private QueueDigest() {}
 
     static long of(Queue queue, long state, DigestSample sample) {
-        long digest = mix(state, queue.name());
+        long digest = KeyHash.mix(state, queue.name());
         digest = KeyHash.mix(digest, queue.number);
         digest = KeyHash.mix(digest, queue.nextId);
         digest = KeyHash.mix(digest, queue.nextLetter);
@@ -47,7 +47,7 @@ final class QueueDigest {
                     KeyHash.mix(digest, QueueMessageBlock.first(message)), QueueMessageBlock.second(message));
         }
         if (QueueMessageBlock.state(message) == MessageState.LEASED) {
-            digest = mix(digest, queue.consumerOf(message));
+            digest = KeyHash.mix(digest, queue.consumerOf(message));
         }
         long sections = message + QueueMessageBlock.HEADER_BYTES;
         long payload = QueueMessageBlock.payload(message);
@@ -55,13 +55,5 @@ final class QueueDigest {
         return QueueMessageBlock.isLarge(message)
                 ? LargeValueAllocator.digest(QueueMessageBlock.pieces(message), digest, sample)
                 : KeyHash.mix(digest, KeyHash.hash(payload, QueueMessageBlock.payloadLength(message), 0));
-    }
-
-    private static long mix(long state, byte[] bytes) {
-        long digest = KeyHash.mix(state, bytes.length);
-        for (byte each : bytes) {
-            digest = KeyHash.mix(digest, each);
-        }
-        return digest;
     }
 }

@@ -311,7 +311,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
 
     long digest(long from) {
         var _ = number();
-        long digest = DigestMixer.mix(DigestMixer.mix(from, name), sourceName.toArray());
+        long digest = KeyHash.mix(KeyHash.mix(from, name), sourceName.toArray());
         digest = KeyHash.mix(digest, source.code());
         digest = KeyHash.mix(digest, strategy.code());
         digest = KeyHash.mix(digest, sessionTimeoutMillis);
@@ -320,7 +320,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         digest = KeyHash.mix(digest, skips ? 1 : 0);
         digest = KeyHash.mix(digest, assignedMillis);
         for (ConsumerGroupMember member : members.values()) {
-            digest = DigestMixer.mix(digest, member.id);
+            digest = KeyHash.mix(digest, member.id);
             digest = KeyHash.mix(digest, member.sessionTimeoutMillis);
             digest = KeyHash.mix(digest, member.number);
             digest = KeyHash.mix(digest, member.deadline);

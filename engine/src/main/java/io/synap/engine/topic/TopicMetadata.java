@@ -46,7 +46,7 @@ final class TopicMetadata extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     long digest(long from) {
-        long digest = DigestMixer.mix(from, name);
+        long digest = KeyHash.mix(from, name);
         digest = KeyHash.mix(digest, partitions);
         return KeyHash.mix(digest, createdMillis);
     }

@@ -4,7 +4,6 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.protocol.HashSlots;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.RecoveryReport;
@@ -43,7 +42,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
-import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -154,7 +152,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
         return new ReplicatedLog(
                 persistence.log(),
                 options(config, following).log(),
-                sequences(engine),
+                SequenceVector.of(engine::sequence),
                 config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0);
     }
 
@@ -247,7 +245,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
             throws IOException {
         DiskFileStore files = new DiskFileStore();
         Path folder = persistence.directory();
-        boolean complete = following.completeAt().isWithin(sequences(engine));
+        boolean complete = following.completeAt().isWithin(SequenceVector.of(engine::sequence));
         boolean followed = ReplicaOfState.hasFollowed(files, folder);
         if (following.isPrimary() && followed) {
             if (!complete) {
@@ -268,18 +266,12 @@ final class NodeStorage implements PersistentState, AutoCloseable {
         }
     }
 
-    private static SequenceVector sequences(StorageEngine engine) {
-        long[] sequences = new long[HashSlots.SHARDS];
-        Arrays.setAll(sequences, engine::sequence);
-        return SequenceVector.of(sequences);
-    }
-
     /** A replica shows its data only if it is the state of a moment; without any, it waits for a copy. */
     private static ReplicationRole role(ReplicaOfState following, StorageEngine engine) {
         if (following.isPrimary()) {
             return ReplicationRole.PRIMARY;
         }
-        SequenceVector present = sequences(engine);
+        SequenceVector present = SequenceVector.of(engine::sequence);
         return present.total() > 0 && following.completeAt().isWithin(present)
                 ? ReplicationRole.REPLICA
                 : ReplicationRole.LOADING;

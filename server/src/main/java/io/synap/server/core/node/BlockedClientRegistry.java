@@ -4,7 +4,6 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.limit.LimitHitCounter;
 import java.util.ArrayList;
@@ -143,11 +142,6 @@ public final class BlockedClientRegistry {
      * @param attempt returns true if it has succeeded; the waiter is then removed
      * @throws SynapException OVERLOADED if the waiters use too much memory
      */
-    public Waiter add(DataTypeStore.Kind kind, long name, int length, Executor loop, BooleanSupplier attempt) {
-        return add(kind, List.of(RawMemory.toArray(name, length)), loop, attempt);
-    }
-
-    /** As {@link #add(DataTypeStore.Kind, long, int, Executor, BooleanSupplier)}, for any of several names. */
     public Waiter add(DataTypeStore.Kind kind, List<byte[]> names, Executor loop, BooleanSupplier attempt) {
         return add(kind, 0, false, names, loop, attempt);
     }
