@@ -136,7 +136,7 @@ public final class BlockedClientRegistry {
     }
 
     /**
-     * Adds a waiter for one name.
+     * Adds a waiter for any of several names.
      *
      * @param loop runs the attempt
      * @param attempt returns true if it has succeeded; the waiter is then removed
