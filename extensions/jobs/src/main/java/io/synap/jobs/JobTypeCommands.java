@@ -18,10 +18,10 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -93,8 +93,7 @@ final class JobTypeCommands {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " types of jobs");
         }
         String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
-        ObjectNode json = json(
-                save(contents, JobType.of(id, handler, "", secret, store.clock().millis()), request));
+        ObjectNode json = json(save(contents, JobType.of(id, handler, "", secret, store.nowMillis()), request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 
@@ -145,7 +144,7 @@ final class JobTypeCommands {
                 .anyMatch(each -> each.type().equals(type.id()))) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "the type has schedules; delete them first");
         }
-        ProjectRooms.unless(
+        StorageCalls.unless(
                 ErrorCode.QUEUE_NOT_FOUND,
                 () -> store.client().queues().blocking().delete(type.queue()));
         for (JobStore.Group group : JobStore.Group.values()) {
@@ -159,8 +158,7 @@ final class JobTypeCommands {
 
     private ObjectNode json(JobType type) {
         Optional<QueueStats> queue = runs.stats(type);
-        return JobReplyFilter.compact(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return JobReplyFilter.compact(SnakeCaseJson.object()
                 .put("type", type.id())
                 .put("handler", type.handler())
                 .put("description", type.description())

@@ -7,7 +7,6 @@ import io.synap.client.room.From;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;
 import java.util.Comparator;
@@ -73,7 +72,7 @@ final class ProjectAlertEvaluator {
     }
 
     boolean isDue() {
-        long wait = dueMillis.get() - store.clock().millis();
+        long wait = dueMillis.get() - store.nowMillis();
         return !closed && (wait <= 0 || wait > TURN_EVERY_MILLIS);
     }
 
@@ -96,10 +95,10 @@ final class ProjectAlertEvaluator {
 
     /** @param groupsMax of all its rules together */
     synchronized void runTimeSlice(int groupsMax) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         dueMillis.set(now + TURN_EVERY_MILLIS);
         try {
-            if (!closed && exists()) {
+            if (!closed && store.catalogue().isPresent(rooms.project())) {
                 awakeMillis = loaded && Math.abs(now - turnMillis) < PAUSE_MILLIS ? awakeMillis : now;
                 turnMillis = now;
                 dueMillis.accumulateAndGet(evaluate(now, groupsMax), Math::min);
@@ -118,13 +117,6 @@ final class ProjectAlertEvaluator {
         } finally {
             patterns.release(now);
         }
-    }
-
-    private boolean exists() {
-        return store.catalogue()
-                .find(MetadataStore.PROJECTS, rooms.project(), "")
-                .filter(project -> project.deletedMillis() == 0)
-                .isPresent();
     }
 
     private void unload() {
@@ -162,7 +154,7 @@ final class ProjectAlertEvaluator {
                 runs.remove(each.getKey());
             }
         }
-        long end = store.clock().millis();
+        long end = store.nowMillis();
         return hasReadAll
                 ? runs.values().stream()
                         .mapToLong(run -> run.dueMillis(end))
@@ -174,7 +166,7 @@ final class ProjectAlertEvaluator {
     /** Makes the runs match the metadata store, and returns its rules. */
     private Map<String, AlertRule> follow() {
         if (!loaded) {
-            AlertRuleState.readAll(rooms, (state, offset) -> {
+            AlertRuleState.readAll(store, rooms.project(), (state, offset) -> {
                 AlertRuleEvaluator run = new AlertRuleEvaluator(store, counters, channels, state.origin());
                 run.restore(state, offset);
                 runs.put(state.origin().id(), run);

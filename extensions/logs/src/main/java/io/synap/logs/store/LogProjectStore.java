@@ -1,15 +1,18 @@
 package io.synap.logs.store;
 
 import io.synap.client.SynapClient;
-import io.synap.client.codec.Codec;
-import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.RoomSettings;
+import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.storage.StorageBudget;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -34,10 +37,8 @@ public record LogProjectStore(
      */
     public static String checkId(String what, String id) {
         if (!isId(id)) {
-            throw new SynapException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "the id of a " + what
-                            + " has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
+            throw ExtensionRequest.invalid("the id of a " + what
+                    + " has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
         }
         return id;
     }
@@ -49,6 +50,25 @@ public record LogProjectStore(
      */
     public ProjectRooms rooms(String project) {
         return new ProjectRooms(client, catalogue.project(project).id());
+    }
+
+    /** @throws SynapException PROJECT_NOT_FOUND, also if the request's project is deleted */
+    public String projectId(ExtensionRequest request) {
+        return catalogue.project(request.project()).id();
+    }
+
+    /** The project of a request, or else all that its caller may read. */
+    public List<String> readableProjects(ExtensionRequest request) {
+        return request.has(ExtensionFields.PROJECT)
+                ? List.of(projectId(request))
+                : catalogue
+                        .presentProjects()
+                        .filter(id -> request.caller().may(Permission.READ, id))
+                        .toList();
+    }
+
+    public long nowMillis() {
+        return clock.millis();
     }
 
     /** A project with the default settings, which is not stored yet. */
@@ -70,10 +90,9 @@ public record LogProjectStore(
     public void save(LogProjectDefinition project) {
         new ProjectRooms(client, project.id())
                 .create(Duration.ofMillis(project.retentionMillis()), project.retentionBytes());
-        BlockingRooms<byte[]> rooms = client.rooms(Codec.bytes()).blocking();
-        String requests = ProjectRooms.REQUESTS + project.id();
-        if (ProjectRooms.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.info(requests))) {
-            rooms.getOrCreate(requests, requestRetention(project));
+        RoomHandle requests = new RoomHandle(client, ProjectRooms.REQUESTS + project.id());
+        if (requests.infoIfExists().isPresent()) {
+            requests.getOrCreate(requestRetention(project));
         }
         catalogue.put(MetadataStore.PROJECTS, project.id(), "", project);
     }
@@ -93,7 +112,7 @@ public record LogProjectStore(
      */
     public void ensureProject(String id, boolean mayCreate) {
         checkId("project", id);
-        var _ = catalogue.exclusively(() -> {
+        catalogue.runExclusively(() -> {
             Optional<LogProjectDefinition> found = catalogue.find(MetadataStore.PROJECTS, id, "");
             if (found.isEmpty() && mayCreate) {
                 save(newProject(id));
@@ -105,7 +124,6 @@ public record LogProjectStore(
                                         ? "does not exist, and this client may not create it"
                                         : "is deleted"));
             }
-            return id;
         });
     }
 
