@@ -30,7 +30,6 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +40,6 @@ import java.util.stream.Stream;
 final class JobRunCommands {
     private static final int PAYLOAD_BYTES_MAX = 256 << 10;
     private static final int RESULT_BYTES_MAX = 4 << 10;
-    private static final Duration DELAY_MAX = Duration.ofDays(365);
     private static final List<String> WITHOUT_READ = List.of("id", "type", "queue");
     private static final ListQuerySchema<JobRun> FIELDS = ListQuerySchema.of("id", JobRun::id)
             .text("type", JobRun::type)
@@ -106,7 +104,7 @@ final class JobRunCommands {
                 request.line(CAUSATION_ID, recipient.requestId()),
                 recipient);
         long now = store.clock().millis();
-        long due = now + request.integer(DELAY_MS, 0, 0, DELAY_MAX.toMillis());
+        long due = now + request.integer(DELAY_MS, 0);
         Optional<JobRun> known = contents.find(JobRun.class, id);
         if (known.isPresent()) {
             return ExtensionReply.of(
@@ -134,7 +132,7 @@ final class JobRunCommands {
         if (!receipt.matches("\\d{1,18}-\\d{1,10}")) {
             throw ExtensionRequest.invalid("receipt must be that of a delivery, such as 17-1");
         }
-        long percent = request.integer(PROGRESS, -1, 0, 100);
+        long percent = request.integer(PROGRESS, -1);
         String note = TextTruncation.line(request.text(NOTE, ""));
         JsonNode result = limited(request, RESULT, RESULT_BYTES_MAX);
         // The queue refuses the receipt of a worker that has lost the job.

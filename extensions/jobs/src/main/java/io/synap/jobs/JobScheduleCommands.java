@@ -42,8 +42,6 @@ final class JobScheduleCommands {
     private static final int SCHEDULES_MAX = 1000;
     private static final int OF_TYPE_MAX = 100;
     private static final int PAYLOAD_BYTES_MAX = 8 << 10;
-    private static final int TIMES_MAX = 100;
-    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
     private static final long TIME_MAX = Instant.parse("9000-01-01T00:00:00Z").toEpochMilli();
     /** A schedule that is further ahead of the clock has run while the clock was wrong. */
     private static final Duration AHEAD_MAX = Duration.ofHours(3);
@@ -148,10 +146,10 @@ final class JobScheduleCommands {
                 request.text(CRON, before.cron()),
                 request.text(TIME_ZONE, before.timeZone()),
                 request.has(PAYLOAD) ? new String(SnakeCaseJson.write(payload), UTF_8) : before.payload(),
-                request.integer(JITTER_MS, before.jitterMs(), 0, DAY_MILLIS),
+                request.integer(JITTER_MS, before.jitterMs()),
                 request.choice(MISSED, before.missed(), JobSchedule.POLICIES),
-                (int) request.integer(MISSED_MAX, before.missedMax(), 1, 1000),
-                request.integer(LATE_MS_MAX, before.lateMsMax(), 1000, DAY_MILLIS),
+                (int) request.integer(MISSED_MAX, before.missedMax()),
+                request.integer(LATE_MS_MAX, before.lateMsMax()),
                 paused,
                 before.createdMs(),
                 before.position());
@@ -219,7 +217,7 @@ final class JobScheduleCommands {
         ArrayNode times = SnakeCaseJson.MAPPER.createArrayNode();
         firing(CronExpression.of(schedule.cron(), zone), from)
                 .ticks(from, CronExpression.NEVER)
-                .limit(request.integer(COUNT, 5, 1, TIMES_MAX))
+                .limit(request.integer(COUNT, 5))
                 .forEach(tick -> times.addObject()
                         .put("tick_ms", tick)
                         .put(

@@ -34,10 +34,9 @@ import java.util.Set;
 
 /** Creates, lists, changes and deletes job types. Thread-safe. */
 final class JobTypeCommands {
-    static final Duration TIMEOUT_MAX = Duration.ofHours(12);
+    static final Duration TIMEOUT_MAX = Duration.ofMillis(JobTypeDescriptors.TIMEOUT_MS.max());
 
     private static final int TYPES_MAX = 200;
-    private static final int CONCURRENCY_MAX = 16;
     /** They are parts of routes. */
     private static final Set<String> RESERVED = Set.of("runs", "schedules", "times");
 
@@ -114,10 +113,10 @@ final class JobTypeCommands {
                 request.line(DESCRIPTION, before.description()),
                 isWebhook ? WebhookClient.url(request.text(URL, before.url())) : "",
                 request.text(SECRET, before.secret()),
-                (int) request.integer(ATTEMPTS_MAX, before.attemptsMax(), 1, 100),
-                request.integer(BACKOFF_MS, before.backoffMs(), 10, 3_600_000),
-                request.integer(TIMEOUT_MS, before.timeoutMs(), 100, TIMEOUT_MAX.toMillis()),
-                (int) request.integer(CONCURRENCY, before.concurrency(), 1, CONCURRENCY_MAX),
+                (int) request.integer(ATTEMPTS_MAX, before.attemptsMax()),
+                request.integer(BACKOFF_MS, before.backoffMs()),
+                request.integer(TIMEOUT_MS, before.timeoutMs()),
+                (int) request.integer(CONCURRENCY, before.concurrency()),
                 before.createdMs());
         if (isWebhook) {
             var _ = WebhookSignature.key(type.secret());

@@ -19,7 +19,9 @@ public final class CommonFields {
     public static final Field WAIT_MS =
             integer("wait_ms", "How long to wait if there is nothing yet; at most limits.wait_millis_max.");
 
-    public static final Field CREDIT = integer("credit", "How many events the server may send.");
+    public static final Field SUBSCRIPTION = string("subscription", "The id of the subscription.");
+    public static final Field CREDIT =
+            integer("credit", "How many events the server may send.").range(0, Integer.MAX_VALUE);
 
     public static final Field PREFIX = string("prefix", "Only names that start with this.");
     public static final Field LIMIT = integer("limit", "The most items of a page. The server can return fewer.")

@@ -1,5 +1,6 @@
 package io.synap.protocol.command;
 
+import java.time.Duration;
 import java.util.List;
 
 /** An argument of a command, or a member of its result. Immutable. It is required unless declared {@link #optional}. */
@@ -41,6 +42,11 @@ public record Field(String name, JsonType type, String description, boolean requ
         return as(new JsonType.Range(type.kind(), min, max));
     }
 
+    /** The limits of a time in milliseconds. */
+    public Field range(long minMillis, Duration max) {
+        return range(minMillis, max.toMillis());
+    }
+
     public Field atLeast(long min) {
         return range(min, Long.MAX_VALUE);
     }
@@ -70,6 +76,16 @@ public record Field(String name, JsonType type, String description, boolean requ
 
     public Field optional() {
         return new Field(name, type, description, false);
+    }
+
+    /** Whether a number, or the length of a string, is within its limits. */
+    public boolean allows(long value) {
+        return value >= min() && value <= max();
+    }
+
+    /** The values of {@link #oneOf}; empty if it has none. */
+    public List<String> choices() {
+        return type instanceof JsonType.Choice choice ? choice.values() : List.of();
     }
 
     public long min() {

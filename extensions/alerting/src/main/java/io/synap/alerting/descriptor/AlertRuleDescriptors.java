@@ -32,6 +32,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import java.time.Duration;
 
 /** The commands and fields of alert rules. Immutable. */
 public final class AlertRuleDescriptors {
@@ -59,13 +60,18 @@ public final class AlertRuleDescriptors {
             "metric",
             "For requests: error_rate, p50, p95, p99 or count. For performance: all, cpu, event_loop, memory, data,"
                     + " disk, error_rate, regression or custom.NAME.");
-    public static final Field MIN_COUNT =
-            integer("min_count", "For requests: a group with fewer requests in the window does not fire.");
-    public static final Field DELAY_MS = integer("delay_ms", "For query: how long it waits for late lines.");
-    public static final Field INTERVAL_MS = integer("interval_ms", "The time between two evaluations.");
-    public static final Field FOR_MS = integer("for_ms", "How long the condition must hold before its alert fires.");
-    public static final Field COOLDOWN_MS =
-            integer("cooldown_ms", "The least time between two notifications that a group fires.");
+    public static final Field MIN_COUNT = integer(
+                    "min_count", "For requests: a group with fewer requests in the window does not fire.")
+            .range(0, Integer.MAX_VALUE);
+    public static final Field DELAY_MS =
+            integer("delay_ms", "For query: how long it waits for late lines.").range(0, Duration.ofHours(1));
+    public static final Field INTERVAL_MS =
+            integer("interval_ms", "The time between two evaluations.").range(1000, 3_600_000);
+    public static final Field FOR_MS = integer("for_ms", "How long the condition must hold before its alert fires.")
+            .range(0, Duration.ofDays(1));
+    public static final Field COOLDOWN_MS = integer(
+                    "cooldown_ms", "The least time between two notifications that a group fires.")
+            .range(0, Duration.ofDays(7));
     public static final Field SEVERITY = string("severity", "For receivers and silences: info, warning or critical.");
     public static final Field LABELS = map("labels", STRING, "Further labels for receivers and silences.");
     public static final Field CHANNELS = array("channels", STRING, "The ids of the channels that are notified.");

@@ -29,6 +29,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import java.net.URL;
+import java.time.Duration;
 
 /** The commands and fields of notification channels, silences and the alert history. Immutable. */
 public final class NotificationDescriptors {
@@ -36,10 +37,12 @@ public final class NotificationDescriptors {
     public static final Field ROOM = string("room", "For room: its name. The caller must be allowed to write to it.");
     public static final Field URL = string("url", "For webhook: its address. Responses hide the path and the query.");
     public static final Field TO = array("to", STRING, "For email: the recipients.");
-    public static final Field ATTEMPTS_MAX =
-            integer("attempts_max", "After so many failed attempts a notification is a dead letter.");
-    public static final Field BACKOFF_MS =
-            integer("backoff_ms", "The pause after the first failed attempt. It doubles up to 10 minutes.");
+    public static final Field ATTEMPTS_MAX = integer(
+                    "attempts_max", "After so many failed attempts a notification is a dead letter.")
+            .range(1, 100);
+    public static final Field BACKOFF_MS = integer(
+                    "backoff_ms", "The pause after the first failed attempt. It doubles up to 10 minutes.")
+            .range(100, 600_000);
     public static final Field MATCHERS = map(
             "matchers",
             STRING,
@@ -60,7 +63,8 @@ public final class NotificationDescriptors {
     private static final Field NOTIFICATION_ID =
             string("id", "In the path the id of the channel; in the response that of the notification.");
     public static final Field MESSAGE_IDS = array("message_ids", STRING, "Only these dead letters.");
-    public static final Field DURATION_MS = integer("duration_ms", "How long it lasts, instead of ends_ms.");
+    public static final Field DURATION_MS =
+            integer("duration_ms", "How long it lasts, instead of ends_ms.").range(1, Duration.ofDays(366));
 
     private static final FieldSchema ALERT_CHANNEL_TYPE = type(
             "AlertChannel",

@@ -18,7 +18,6 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 
@@ -26,7 +25,7 @@ import java.util.UUID;
 final class AlertSilenceCommands {
     private static final int SILENCES_MAX = 100;
     private static final int ALL_SILENCES_MAX = 5000;
-    private static final long MILLIS_MAX = Duration.ofDays(366).toMillis();
+    private static final long MILLIS_MAX = NotificationDescriptors.DURATION_MS.max();
 
     private record Row(AlertSilence silence, String state) {}
 
@@ -61,8 +60,7 @@ final class AlertSilenceCommands {
         }
         long starts = request.integer(STARTS_MS, now, 0, now + MILLIS_MAX);
         long from = Math.max(starts, now);
-        long ends = request.integer(
-                ENDS_MS, from + request.integer(DURATION_MS, 0, 1, MILLIS_MAX), from + 1, from + MILLIS_MAX);
+        long ends = request.integer(ENDS_MS, from + request.integer(DURATION_MS, 0), from + 1, from + MILLIS_MAX);
         AlertSilence silence = new AlertSilence(
                 project,
                 LogProjectStore.checkId(

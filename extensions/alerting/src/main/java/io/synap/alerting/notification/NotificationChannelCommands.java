@@ -114,8 +114,8 @@ final class NotificationChannelCommands {
                 request.has(URL) ? WebhookClient.url(request.text(URL)) : before.url(),
                 request.text(SECRET, before.secret()),
                 request.texts(TO, before.to(), RECIPIENTS_MAX),
-                (int) request.integer(ATTEMPTS_MAX, before.attemptsMax(), 1, 100),
-                request.integer(BACKOFF_MS, before.backoffMs(), 100, 600_000),
+                (int) request.integer(ATTEMPTS_MAX, before.attemptsMax()),
+                request.integer(BACKOFF_MS, before.backoffMs()),
                 before.createdMs());
         if (channel.room().isEmpty() && channel.url().isEmpty() && channel.to().isEmpty()) {
             throw ExtensionRequest.invalid("a channel needs room, url or to, as its type says");

@@ -13,7 +13,6 @@ import io.synap.alerting.notification.AlertArgumentParser;
 import io.synap.alerting.notification.AlertOrigin;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.store.MetadataStore;
-import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 
@@ -34,7 +33,6 @@ record AlertRule(
         long firstOffset) {
     static final MetadataStore.Kind<AlertRule> KIND = new MetadataStore.Kind<>("rule", AlertRule.class);
 
-    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
     private static final int CHANNELS_MAX = 10;
 
     String id() {
@@ -59,15 +57,15 @@ record AlertRule(
                 request.choice(SEVERITY, origin.severity(), List.of("info", "warning", "critical")),
                 AlertArgumentParser.labels(request, LABELS, origin.labels()),
                 request.texts(CHANNELS, origin.channels(), CHANNELS_MAX),
-                request.integer(FOR_MS, origin.forMs(), 0, DAY_MILLIS),
-                request.integer(COOLDOWN_MS, origin.cooldownMs(), 0, 7 * DAY_MILLIS));
+                request.integer(FOR_MS, origin.forMs()),
+                request.integer(COOLDOWN_MS, origin.cooldownMs()));
         AlertTrigger next = trigger.with(request);
         boolean isNew = sinceMs == 0;
         boolean goesOn = enabled && next.equals(trigger);
         return new AlertRule(
                 changed,
                 next,
-                request.integer(INTERVAL_MS, intervalMs, 1000, 3_600_000),
+                request.integer(INTERVAL_MS, intervalMs),
                 request.has(ENABLED) ? request.flag(ENABLED) : enabled || isNew,
                 createdMs,
                 now,

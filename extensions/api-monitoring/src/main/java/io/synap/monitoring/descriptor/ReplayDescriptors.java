@@ -28,6 +28,7 @@ import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.logs.descriptor.LogFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
@@ -66,7 +67,8 @@ public final class ReplayDescriptors {
     public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
     public static final Field STATUS =
             field("status", anyOf(STRING, INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
-    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "Only requests that took at least so long.");
+    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "Only requests that took at least so long.")
+            .range(0, Integer.MAX_VALUE);
     public static final Field SAMPLE =
             number("sample", "The share of the matching requests that is kept, from 0 to 1. The default is 1.");
     public static final Field QUERY = any("query", "Only snapshots with this value.");
@@ -200,16 +202,13 @@ public final class ReplayDescriptors {
                             any("country", "Only snapshots with this value."),
                             any("region", "Only snapshots with this value."),
                             any("city", "Only snapshots with this value."),
-                            string(
-                                            "search",
-                                            "Only snapshots that contain all these words, also in their query and"
-                                                    + " their bodies.")
-                                    .range(0, 256),
+                            ExtensionFields.SEARCH.about(
+                                    "Only snapshots that contain all these words, also in their query and"
+                                            + " their bodies."),
                             ORDER_BY,
                             ORDER,
                             RequestRecordDescriptors.LIMIT,
-                            integer("offset", "The number of snapshots to skip.")
-                                    .range(0, 10_000),
+                            ExtensionFields.OFFSET.about("The number of snapshots to skip."),
                             CURSOR),
                     FILTER_OPERATORS)
             .answers(LogFields.pageOf(REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."))

@@ -20,6 +20,7 @@ import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.logs.descriptor.LogFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
@@ -122,12 +123,11 @@ public final class RequestRecordDescriptors {
                             any("country", "Only records with this value."),
                             any("city", "Only records with this value."),
                             any("geo_source", "Only records with this value."),
-                            string("search", "Only records that contain all these words.")
-                                    .range(0, 256),
+                            ExtensionFields.SEARCH.about("Only records that contain all these words."),
                             string("order_by", "Only received_ms."),
                             ORDER,
                             LIMIT,
-                            integer("offset", "The number of records to skip.").range(0, 10_000),
+                            ExtensionFields.OFFSET.about("The number of records to skip."),
                             CURSOR),
                     FILTER_OPERATORS)
             .answers(LogFields.pageOf(REQUEST_RECORD_TYPE, "The records."))

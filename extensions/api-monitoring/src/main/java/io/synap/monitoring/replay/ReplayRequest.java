@@ -66,7 +66,7 @@ final class ReplayRequest {
         this.request = request;
         placeholder = HttpRedactor.placeholders(snapshot.content().kinds());
         choice = request.text(REDACTED, "refuse");
-        if (!List.of("refuse", "omit", "send").contains(choice)) {
+        if (!REDACTED.choices().contains(choice)) {
             throw ExtensionRequest.invalid("redacted must be refuse, omit or send");
         }
         method = snapshot.text("method");

@@ -116,7 +116,7 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
                 method,
                 PathGlob.of("path", given.text(REPLAY_PATH, "/**")).text(),
                 status,
-                given.integer(DURATION_MS_MIN, 0, 0, Integer.MAX_VALUE),
+                given.integer(DURATION_MS_MIN, 0),
                 sample.asDouble(1));
     }
 }

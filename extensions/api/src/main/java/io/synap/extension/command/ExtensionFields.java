@@ -14,6 +14,8 @@ public final class ExtensionFields {
     public static final Field PROJECT = string("project", "The id of the project.");
     public static final Field ROW_CURSORS =
             flag("row_cursors", "Add `metadata.row_cursors`: for each row, the cursor that continues after it.");
+    public static final Field SEARCH =
+            string("search", "Only items that contain all these words.").range(0, 256);
     public static final Field ORDER_BY = string("order_by", "The field by which the items are ordered.");
     public static final Field ORDER =
             string("order", "The direction of the order.").oneOf("asc", "desc");

@@ -51,7 +51,6 @@ public final class ListQuerySchema<T> {
     private static final int LIMIT_DEFAULT = 100;
 
     private static final int FILTERS_MAX = 32;
-    private static final int SEARCH_CHARS_MAX = 256;
 
     private record Order(String field, boolean descending) {}
 
@@ -165,15 +164,16 @@ public final class ListQuerySchema<T> {
         if (all.size() > FILTERS_MAX) {
             throw ExtensionRequest.invalid("a request has at most " + FILTERS_MAX + " filters");
         }
-        if (arguments.hasNonNull("search")) {
-            all.add(search(arguments.get("search")));
+        if (arguments.hasNonNull(ExtensionFields.SEARCH.name())) {
+            all.add(search(arguments.get(ExtensionFields.SEARCH.name())));
         }
         return all.stream().reduce(row -> true, Predicate::and);
     }
 
     private Predicate<T> search(JsonNode argument) {
-        if (!argument.isValueNode() || argument.asText().length() > SEARCH_CHARS_MAX) {
-            throw ExtensionRequest.invalid("search must be a text of at most " + SEARCH_CHARS_MAX + " characters");
+        if (!argument.isValueNode() || argument.asText().length() > ExtensionFields.SEARCH.max()) {
+            throw ExtensionRequest.invalid(
+                    "search must be a text of at most " + ExtensionFields.SEARCH.max() + " characters");
         }
         List<String> keywords =
                 List.of(argument.asText().strip().toLowerCase(Locale.ROOT).split("\\s+"));

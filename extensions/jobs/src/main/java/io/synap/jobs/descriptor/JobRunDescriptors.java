@@ -17,6 +17,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import java.time.Duration;
 
 /** The commands and fields of job runs. Immutable. */
 public final class JobRunDescriptors {
@@ -31,14 +32,15 @@ public final class JobRunDescriptors {
     private static final Field ENDED_MS = integer("ended_ms", "When it has ended.");
     static final Field LAST_ERROR =
             string("last_error", "Why the last failed attempt has failed, or why the schedule cannot publish.");
-    public static final Field PROGRESS = integer("progress", "From 0 to 100.");
+    public static final Field PROGRESS = integer("progress", "From 0 to 100.").range(0, 100);
     public static final Field NOTE = string("note", "What the worker is doing.");
     public static final Field CORRELATION_ID = string("correlation_id", "The chain that the job belongs to.");
     public static final Field CAUSATION_ID = string("causation_id", "What has caused the job.");
     public static final Field PAYLOAD = any("payload", "What the handler gets.");
     public static final Field KEY = string(
             "key", "If the history has a job of this type with this key, it is returned and nothing is published.");
-    public static final Field DELAY_MS = integer("delay_ms", "The time until a worker can receive the job.");
+    public static final Field DELAY_MS =
+            integer("delay_ms", "The time until a worker can receive the job.").range(0, Duration.ofDays(365));
     public static final Field RECEIPT = string("receipt", "The receipt of the delivery that the worker holds.");
     public static final Field RESULT = any("result", "What the job has produced.");
 

@@ -23,21 +23,26 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import java.time.Duration;
 
 /** The commands and fields of job schedules. Immutable. */
 public final class JobScheduleDescriptors {
     public static final Field CRON = string("cron", "Five fields, six with seconds first, or a name such as @daily.");
     public static final Field TIME_ZONE = string("time_zone", "The zone of the expression, such as Europe/Berlin.");
-    public static final Field JITTER_MS = integer("jitter_ms", "The longest delay that is added to a tick.");
+    public static final Field JITTER_MS =
+            integer("jitter_ms", "The longest delay that is added to a tick.").range(0, Duration.ofDays(1));
     public static final Field MISSED = string("missed", "Which missed ticks are published: skip, one or all.");
-    public static final Field MISSED_MAX = integer("missed_max", "With all, only so many of the latest.");
-    public static final Field LATE_MS_MAX = integer("late_ms_max", "A tick that is later than this is missed.");
+    public static final Field MISSED_MAX =
+            integer("missed_max", "With all, only so many of the latest.").range(1, 1000);
+    public static final Field LATE_MS_MAX =
+            integer("late_ms_max", "A tick that is later than this is missed.").range(1000, Duration.ofDays(1));
     private static final Field NEXT_MS = integer("next_ms", "The next tick.");
     private static final Field LAST_TICK_MS = integer("last_tick_ms", "The last tick that was published.");
     private static final Field LAST_MISSED_MS = integer("last_missed_ms", "The last tick that was given up.");
     public static final Field FROM =
             field("from", anyOf(INTEGER, STRING), "The ticks after this time; by default the next ones.");
-    public static final Field COUNT = integer("count", "How many ticks; 5 by default.");
+    public static final Field COUNT =
+            integer("count", "How many ticks; 5 by default.").range(1, 100);
 
     private static final FieldSchema JOB_SCHEDULE_TYPE = type(
             "JobSchedule",

@@ -20,6 +20,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import java.net.URL;
+import java.time.Duration;
 
 /** The commands and fields of job types. Immutable. */
 public final class JobTypeDescriptors {
@@ -28,12 +29,16 @@ public final class JobTypeDescriptors {
     public static final Field DESCRIPTION = string("description", "What its jobs do.");
     static final Field QUEUE = string("queue", "The queue of the type.");
     public static final Field URL = string("url", "The address of the webhook; it is shown without its path.");
-    public static final Field ATTEMPTS_MAX = integer("attempts_max", "Failed attempts until a job is a dead letter.");
-    public static final Field BACKOFF_MS =
-            integer("backoff_ms", "The pause after the first failed attempt; it doubles.");
-    public static final Field TIMEOUT_MS =
-            integer("timeout_ms", "The time that a worker or a webhook has for an attempt.");
-    public static final Field CONCURRENCY = integer("concurrency", "The most calls of the webhook at the same time.");
+    public static final Field ATTEMPTS_MAX = integer("attempts_max", "Failed attempts until a job is a dead letter.")
+            .range(1, 100);
+    public static final Field BACKOFF_MS = integer(
+                    "backoff_ms", "The pause after the first failed attempt; it doubles.")
+            .range(10, 3_600_000);
+    public static final Field TIMEOUT_MS = integer(
+                    "timeout_ms", "The time that a worker or a webhook has for an attempt.")
+            .range(100, Duration.ofHours(12));
+    public static final Field CONCURRENCY = integer("concurrency", "The most calls of the webhook at the same time.")
+            .range(1, 16);
     static final Field CREATED_MS = integer("created_ms", "When it was created.");
     public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
     private static final Field WAITING = integer("waiting", "Jobs that wait for a worker, a delay or a retry.");

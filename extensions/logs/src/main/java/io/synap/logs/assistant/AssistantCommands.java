@@ -35,10 +35,9 @@ public final class AssistantCommands {
         void send(String type, JsonNode data) throws IOException;
     }
 
-    /** @param mode one of {@link #MODES} */
+    /** @param mode one of {@link #AI.choices()} */
     private record ParsedRequest(AssistantQuery query, String mode, AiGateway.Options options) {}
 
-    private static final List<String> MODES = List.of("auto", "required", "off");
     private static final int ANSWER_TOKENS = 2048;
     private static final String EVENTS = "text/event-stream";
     private static final String JSON = "application/json";
@@ -77,11 +76,10 @@ public final class AssistantCommands {
     private ExtensionReply reply(ExtensionRequest request, AssistantQuery query, boolean streamsByDefault)
             throws IOException {
         String mode = request.text(AI, "auto");
-        if (!MODES.contains(mode)) {
+        if (!AI.choices().contains(mode)) {
             throw ExtensionRequest.invalid("ai must be auto, required or off");
         }
-        int answerTokens = (int)
-                request.integer(AssistantDescriptors.ANSWER_TOKENS, ANSWER_TOKENS, 1, AiGateway.ANSWER_TOKENS_MAX);
+        int answerTokens = (int) request.integer(AssistantDescriptors.ANSWER_TOKENS, ANSWER_TOKENS);
         ParsedRequest parsedRequest = new ParsedRequest(
                 query, mode, new AiGateway.Options(answerTokens, request.flag(FRESH), request.caller()::isGone));
         if (request.flag(PREVIEW)) {

@@ -39,8 +39,7 @@ public final class ExportDescriptors {
             .oneOf("comma", "semicolon");
     public static final Field BOM = flag("bom", "Start with a byte order mark, which Excel needs to read UTF-8.");
     public static final Field EXCEL = flag("excel", "Start with that mark, and cut cells after 32,767 characters.");
-    private static final Field Q =
-            string("q", "Only records with these words, as in a search.").range(0, 2000);
+    private static final Field Q = LogSearchDescriptors.Q.about("Only records with these words, as in a search.");
 
     private static final FieldSchema TABLE_OPTIONS = optional(TABLE, PARTIAL, REDACT);
 

@@ -3,6 +3,7 @@ package io.synap.logs.descriptor;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.extension.command.ExtensionFields.SEARCH;
 import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LEVEL;
@@ -11,7 +12,6 @@ import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
 import static io.synap.logs.descriptor.LogFields.RECORD_FILTERS;
 import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
-import static io.synap.logs.descriptor.LogFields.SEARCH;
 import static io.synap.logs.descriptor.LogFields.SOURCE;
 import static io.synap.logs.descriptor.LogFields.TEMPLATE;
 import static io.synap.logs.descriptor.LogFields.TIME_MS;
@@ -35,14 +35,14 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import java.time.Duration;
 
 /** The commands and fields of anomalies, correlations and bottlenecks. Immutable. */
 public final class FindingDescriptors {
     private static final Field SCORE =
             number("score", "The evidence as a multiple of what the sensitivity demands; at least 1.");
     private static final Field EXPLANATION = string("explanation", "The reason, in words.");
-    private static final Field FINDING_LEVEL = string("level", "The most severe level of the pattern or the source.")
-            .oneOf("unknown", "trace", "debug", "info", "warn", "error", "fatal");
+    private static final Field FINDING_LEVEL = LEVEL.about("The most severe level of the pattern or the source.");
     private static final Field FINDING_TEMPLATE =
             string("template", "The template of the pattern.").orNull();
     private static final Field FINDING_SOURCE =
@@ -60,10 +60,10 @@ public final class FindingDescriptors {
     public static final Field WINDOW_MS = integer(
                     "window_ms",
                     "Counts are compared in windows of at least this length. By default the range decides.")
-            .range(1000, 86_400_000);
+            .range(1000, Duration.ofDays(1));
     public static final Field HISTORY_MS = integer(
                     "history_ms", "The time before from that serves as the baseline; 28 days by default.")
-            .range(0, 31_622_400_000L);
+            .range(0, Duration.ofDays(366));
     public static final Field SESSION =
             string("session", "What names a session: trace_id, which is the default, thread, or an attribute.");
     public static final Field LIMIT = integer("limit", "The most findings, pairs or entries; 100 by default.")
@@ -95,7 +95,7 @@ public final class FindingDescriptors {
     public static final Field APPLY_SKEW = flag("apply_skew", "Correct all times by the estimated skews.");
     public static final Field SKEW_MAX_MS = integer(
                     "skew_max_ms", "The largest skew that is sought without shared ids; 600,000 by default.")
-            .range(1000, 172_800_000);
+            .range(1000, Duration.ofHours(48));
     public static final Field ID_ATTRIBUTE =
             string("id_attribute", "The attribute with the id of a request, if it is not in a usual place.");
     public static final Field BUCKETS =

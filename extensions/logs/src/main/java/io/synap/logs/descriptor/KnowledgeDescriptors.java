@@ -49,9 +49,11 @@ public final class KnowledgeDescriptors {
     private static final Field UPDATED_BY =
             string("updated_by", "The user name of the author of this version; empty without accounts.");
     public static final Field TAG = string("tag", "Only entries with this tag.");
-    public static final Field VERSION = integer("version", "A version that the entry still has.");
-    public static final Field EXPECTED_VERSION =
-            integer("expected_version", "The request is refused if the entry has another version.");
+    public static final Field VERSION =
+            integer("version", "A version that the entry still has.").atLeast(1);
+    public static final Field EXPECTED_VERSION = integer(
+                    "expected_version", "The request is refused if the entry has another version.")
+            .atLeast(1);
     public static final Field HELPFUL = flag("helpful", "Whether it has helped.");
     public static final Field PATTERN_ID = string("pattern_id", "The pattern for which entries are wanted.");
     public static final Field TEXT = string("text", "A message or a question. Its first 4,000 characters count.");

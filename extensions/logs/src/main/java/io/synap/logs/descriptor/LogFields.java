@@ -7,6 +7,7 @@ import static io.synap.extension.command.ExtensionFields.LIMIT;
 import static io.synap.extension.command.ExtensionFields.OFFSET;
 import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionFields.SEARCH;
 import static io.synap.extension.command.ExtensionFields.TO;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -66,8 +67,6 @@ public final class LogFields {
     static final Field SPAN_ID = string("span_id", "As the entry names it.").orNull();
     static final Field FORMAT = string("format", "The format in which it was parsed.");
     public static final Field DELETED = flag("deleted", "List those that are deleted softly.");
-    public static final Field SEARCH =
-            string("search", "Only items that contain all these words.").range(0, 256);
     public static final Field ERROR = field("error", NULL, "Always null.");
     public static final Field HARD = flag("hard", "Remove it with its data, instead of hiding it.");
     public static final Field WAS_DELETED = flag("deleted", "Whether it was deleted.");

@@ -61,22 +61,28 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.RateLimitClass;
+import java.time.Duration;
 
 /** The commands and fields of records, searches and the live tail. Immutable. */
 public final class LogSearchDescriptors {
     public static final Field DESCRIPTION =
             string("description", "What it finds.").range(0, 1000);
     public static final Field QUERY = map("query", ANY, "The arguments of a search, with its filters.");
+    public static final Field Q = string(
+                    "q", "Words, phrases in quotes, start*, field:value, OR, NOT and parentheses; or a question.")
+            .range(0, 2000);
     public static final Field MODE = string(
                     "mode", "Whether q is a text to find, a question about patterns, or both; text by default.")
             .oneOf("text", "meaning", "both");
     public static final Field PATTERNS = integer("patterns", "How many patterns a question finds; 5 by default.")
             .range(1, 16);
-    public static final Field LAST_MS =
-            integer("last_ms", "Only entries of so many past milliseconds, in place of from.");
+    public static final Field LAST_MS = integer(
+                    "last_ms", "Only entries of so many past milliseconds, in place of from.")
+            .range(1, Duration.ofDays(36_500));
     private static final Field SEARCH_COUNT = flag("count", "Count all records that match, for total.");
-    public static final Field STEP_MS =
-            integer("step_ms", "The width of a step; by default one that gives at most 100 steps.");
+    public static final Field STEP_MS = integer(
+                    "step_ms", "The width of a step; by default one that gives at most 100 steps.")
+            .range(1, Duration.ofDays(36_500));
     public static final Field BY = string("by", "The field by whose values the records are grouped; level by default.");
     public static final Field GROUPS = integer("groups", "How many values have counts of their own; 10 by default.")
             .range(1, 50);
@@ -135,12 +141,7 @@ public final class LogSearchDescriptors {
     private static final FieldSchema SEARCH_PAGE_TYPE =
             type("SearchPage", PAGE_POSITION, SEARCH_STATUS, optional(PAGE_ROW_CURSORS));
     private static final Field DATA = array("data", LOG_RECORD_TYPE, "The records.");
-    private static final FieldSchema SEARCH_TERMS = optional(
-            string("q", "Words, phrases in quotes, start*, field:value, OR, NOT and parentheses; or a question.")
-                    .range(0, 2000),
-            MODE,
-            PATTERNS,
-            LAST_MS);
+    private static final FieldSchema SEARCH_TERMS = optional(Q, MODE, PATTERNS, LAST_MS);
     private static final Field SEARCH_METADATA =
             field("metadata", SEARCH_PAGE_TYPE, "The position of this page, and how complete it is.");
     public static final FieldSchema TAIL_QUERY =

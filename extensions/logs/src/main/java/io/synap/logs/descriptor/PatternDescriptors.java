@@ -40,8 +40,8 @@ public final class PatternDescriptors {
             integer("first_seen_ms", "The time of its first entry.").orNull();
     private static final Field LAST_SEEN_MS =
             integer("last_seen_ms", "The time of its last entry.").orNull();
-    private static final Field PATTERN_SEVERITY = string("severity", "The most severe level of its entries.")
-            .oneOf("unknown", "trace", "debug", "info", "warn", "error", "fatal");
+    private static final Field PATTERN_SEVERITY =
+            LogFields.LEVEL.named("severity").about("The most severe level of its entries.");
     static final Field LEVELS = map("levels", INTEGER, "The number of entries of each level.");
     public static final Field IGNORED = flag("ignored", "Whether lists hide the pattern.");
     private static final Field MERGED = flag("merged", "Whether a user has merged it.");
@@ -67,7 +67,7 @@ public final class PatternDescriptors {
     public static final Field VARIABLE = integer(
                     "variable",
                     "The variable whose values get patterns of their own, from 1. Without it, a merge is undone.")
-            .atLeast(1);
+            .range(1, 60);
 
     private static final FieldSchema PATTERN_HEADER = FieldSchema.of(
             ID,

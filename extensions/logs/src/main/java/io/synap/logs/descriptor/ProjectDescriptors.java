@@ -38,6 +38,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import java.time.Duration;
 
 /** The commands and fields of projects. Immutable. */
 public final class ProjectDescriptors {
@@ -46,10 +47,10 @@ public final class ProjectDescriptors {
     public static final Field TIME_ZONE =
             string("time_zone", "The zone of times in the logs that have none, such as Europe/Berlin.");
     public static final Field RETENTION_MS = integer("retention_ms", "How long records are kept; 0 for no limit.")
-            .atLeast(0);
+            .range(0, Duration.ofDays(36_500));
     public static final Field RETENTION_BYTES = integer(
                     "retention_bytes", "How many compressed bytes of records are kept; 0 for no limit.")
-            .atLeast(0);
+            .range(0, 1L << 50);
     private static final Field EVENTS = integer("events", "The number of batches.");
     static final Field FIRST_MS = integer("first_ms", "When its first line was received.");
     static final Field LAST_MS = integer("last_ms", "When its last line was received.");

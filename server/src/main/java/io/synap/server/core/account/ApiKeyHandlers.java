@@ -6,6 +6,7 @@ import io.synap.server.core.account.AccountWriter.CreatedKey;
 import io.synap.server.core.account.AccountWriter.NewKey;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.security.CidrRange;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.JsonObjectReader;
@@ -68,10 +69,7 @@ public final class ApiKeyHandlers {
         if (!fields.has(AccountDescriptors.EXPIRES_IN_SECONDS)) {
             return 0;
         }
-        long seconds = fields.integer(AccountDescriptors.EXPIRES_IN_SECONDS);
-        if (seconds < 1 || seconds > SECONDS_MAX) {
-            throw JsonObjectReader.invalid("'expires_in_seconds' must be from 1 to " + SECONDS_MAX);
-        }
+        long seconds = IntegerArguments.inRange(fields, AccountDescriptors.EXPIRES_IN_SECONDS, 0, SECONDS_MAX);
         return seconds;
     }
 

@@ -59,6 +59,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.profile.Profiler;
 import java.util.Arrays;
 import java.util.Locale;
 
@@ -73,7 +74,7 @@ public final class ServerDescriptors {
     public static final Field DURATION_MS = integer(
                     "duration_ms",
                     "How long to record, at most 300,000; 30,000 by default. The answer comes afterwards.")
-            .atLeast(100);
+            .range(Profiler.DURATION_MILLIS_MIN, Profiler.DURATION_MILLIS_MAX);
     public static final Field EVENT = string(
                     "event", "What to sample: the CPU (default), only Java code, or allocations on the heap.")
             .oneOf("cpu", "java", "alloc");

@@ -1,6 +1,8 @@
 package io.synap.server.core.dispatch;
 
 import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -26,10 +28,32 @@ public final class ListPagination {
 
     public static int limit(RequestParameters arguments, int defaultLimit, CommandLimits limits) {
         long limit = arguments.integer(CommonFields.LIMIT, defaultLimit);
-        if (limit < 1) {
-            throw JsonObjectReader.invalid("limit must be at least 1");
+        if (!CommonFields.LIMIT.allows(limit)) {
+            throw JsonObjectReader.invalid("limit must be at least " + CommonFields.LIMIT.min());
         }
         return (int) Math.min(limit, limits.listMax());
+    }
+
+    /** As {@link #limit}, for lists that refuse a limit above their maximum. */
+    public static int strictLimit(RequestParameters arguments, int defaultLimit, int max) {
+        long limit = arguments.integer(CommonFields.LIMIT, defaultLimit);
+        if (!CommonFields.LIMIT.allows(limit) || limit > max) {
+            throw JsonObjectReader.invalid("'limit' must be " + CommonFields.LIMIT.min() + " to " + max);
+        }
+        return (int) limit;
+    }
+
+    /** The value of a cursor that is an offset or an id; 0 for the first page. */
+    public static long position(@Nullable String cursor) {
+        try {
+            long position = cursor == null ? 0 : Long.parseLong(cursor);
+            if (position >= 0) {
+                return position;
+            }
+        } catch (NumberFormatException malformed) {
+            // The cursor is invalid, as a negative one is.
+        }
+        throw new SynapException(ErrorCode.INVALID_CURSOR);
     }
 
     /** Opens the result; elements follow, then {@link #end}. */

@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.server.core.value.JsonObjectReader;
+import io.synap.protocol.command.CommonFields;
 
 /** Handlers for the subscription commands of a connection. Stateless. */
 public final class SubscriptionHandlers {
@@ -11,11 +11,8 @@ public final class SubscriptionHandlers {
     }
 
     private static void credit(CommandCall call) {
-        String name = call.payload().text("subscription");
-        long more = call.payload().integer("credit");
-        if (more < 0 || more > Integer.MAX_VALUE) {
-            throw JsonObjectReader.invalid("'credit' must be from 0 to " + Integer.MAX_VALUE);
-        }
+        String name = call.payload().text(CommonFields.SUBSCRIPTION);
+        long more = IntegerArguments.inRange(call.payload(), CommonFields.CREDIT);
         long now = session(call).credit(name, more);
         call.out()
                 .beginObject()

@@ -1,5 +1,6 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -88,7 +89,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
                     ErrorCode.TOO_MANY_SUBSCRIPTIONS,
                     "the connection has " + max + " subscriptions (websocket.subscriptions_max)"));
         }
-        String asked = arguments.textOrNull("subscription");
+        String asked = arguments.textOrNull(CommonFields.SUBSCRIPTION);
         if (asked == null && given != null) {
             return given;
         }
@@ -111,13 +112,10 @@ public final class SubscriptionRegistry implements SubscriberSession {
 
     /** How many events may be sent; negative for no limit. */
     public static long credit(RequestParameters arguments) {
-        if (!arguments.has("credit")) {
+        if (!arguments.has(CommonFields.CREDIT)) {
             return ConnectionEventSink.UNBOUNDED;
         }
-        long credit = arguments.integer("credit");
-        if (credit < 0 || credit > Integer.MAX_VALUE) {
-            throw JsonObjectReader.invalid("'credit' must be from 0 to " + Integer.MAX_VALUE);
-        }
+        long credit = IntegerArguments.inRange(arguments, CommonFields.CREDIT);
         return credit;
     }
 

@@ -5,11 +5,11 @@ import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
@@ -63,24 +63,18 @@ public final class ChangeFeedHandlerRegistry {
 
     private void read(CommandCall call) {
         RequestParameters arguments = call.arguments();
-        long limit = arguments.integer(CommonFields.LIMIT, Math.min(LIMIT_DEFAULT, limits.listMax()));
-        if (limit < 1 || limit > limits.listMax()) {
-            throw JsonObjectReader.invalid("'limit' must be 1 to " + limits.listMax());
-        }
-        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
-        if (wait < 0) {
-            throw JsonObjectReader.invalid("'wait_ms' is negative");
-        }
+        int limit = ListPagination.strictLimit(arguments, Math.min(LIMIT_DEFAULT, limits.listMax()), limits.listMax());
+        long wait = IntegerArguments.millis(arguments, CommonFields.WAIT_MS);
         ChangeFilter filter = ChangeFeedArguments.filter(call);
         @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
         ChangeFeedPosition from = ChangeFeedArguments.position(feed, cursor);
         if (wait == 0 && (cursor == null || cursor.isEmpty())) {
             // There can be no change yet. Clients start in this way.
-            write(call.out(), (int) limit, new ChangePage(List.of(), from.cursor()));
+            write(call.out(), limit, new ChangePage(List.of(), from.cursor()));
             return;
         }
         long waitMillis = Math.min(wait, limits.waitMillisMax());
-        call.await(feed.read(from, filter, (int) limit, waitMillis), page -> write(call.out(), (int) limit, page));
+        call.await(feed.read(from, filter, limit, waitMillis), page -> write(call.out(), limit, page));
     }
 
     private void write(ResultEncoder out, int limit, ChangePage page) {

@@ -116,7 +116,7 @@ final class KvHandlers {
         store.key(call);
         JsonObjectReader payload = call.payload();
         // Some SDKs of the hivellm/synap-compatible API use the name 'delta'.
-        long amount = payload.integer(payload.has(KvFields.AMOUNT) ? "amount" : "delta", 1);
+        long amount = payload.integer(payload.has(KvFields.AMOUNT) ? KvFields.AMOUNT : KvFields.DELTA, 1);
         if (down && amount == Long.MIN_VALUE) {
             throw new SynapException(ErrorCode.OVERFLOW);
         }

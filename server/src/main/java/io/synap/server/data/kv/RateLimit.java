@@ -26,7 +26,7 @@ public record RateLimit(long limit, long intervalNanos) {
      * @throws SynapException INVALID_ARGUMENT
      */
     public static RateLimit of(long limit, long rate, long periodMillis) {
-        if (limit < 1 || rate < 1 || periodMillis < 1) {
+        if (!KvFields.BURST.allows(limit) || !KvFields.RATE.allows(rate) || !KvFields.PERIOD_MS.allows(periodMillis)) {
             throw invalid("rate, period and burst of a limiter must be positive");
         }
         if (periodMillis > FILL_MILLIS_MAX) {
@@ -52,7 +52,7 @@ public record RateLimit(long limit, long intervalNanos) {
 
     /** More than the capacity for a quantity above the limit, which is then refused. */
     long costNanos(long quantity) {
-        if (quantity < 0) {
+        if (!KvFields.QUANTITY.allows(quantity)) {
             throw invalid("the quantity must not be negative");
         }
         return Math.min(quantity, limit + 1) * intervalNanos;

@@ -3,6 +3,7 @@ package io.synap.server.data.presence;
 import static io.synap.protocol.command.CommandFlag.LOADING;
 import static io.synap.protocol.command.CommonFields.PAGE;
 import static io.synap.protocol.command.CommonFields.PAGING;
+import static io.synap.protocol.command.CommonFields.SUBSCRIPTION;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
@@ -29,7 +30,6 @@ public final class PresenceDescriptors {
     static final Field MEMBER = string("member", "The name of the member.");
     static final Field INFO = any("info", "What the member has said about itself.");
     static final Field WATCH = flag("watch", "Whether to receive joins and leaves.");
-    static final Field SUBSCRIPTION = string("subscription", "The id of the subscription.");
     static final FieldSchema PRESENT_MEMBER = type(
             "PresentMember",
             MEMBER,

@@ -1,6 +1,7 @@
 package io.synap.server.data.pubsub;
 
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommonFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.LiveSubscription;
@@ -103,10 +104,8 @@ final class ChannelSubscriptionSource {
         if (group != null && group.length() > NAME_CHARS_MAX) {
             throw JsonObjectReader.invalid("'group' has at most " + NAME_CHARS_MAX + " characters");
         }
-        long buffer = arguments.has(PubSubDescriptors.BUFFER)
-                ? arguments.integer(PubSubDescriptors.BUFFER)
-                : limits.messagesMax();
-        if (buffer < 1 || buffer > limits.messagesMax()) {
+        long buffer = arguments.integer(PubSubDescriptors.BUFFER, limits.messagesMax());
+        if (!PubSubDescriptors.BUFFER.allows(buffer) || buffer > limits.messagesMax()) {
             throw JsonObjectReader.invalid(
                     "'buffer' must be from 1 to " + limits.messagesMax() + " (pubsub.buffer_messages_max)");
         }
@@ -154,7 +153,7 @@ final class ChannelSubscriptionSource {
             return;
         }
         SubscriberSession session = call.live();
-        if (call.payload().has("subscription")) {
+        if (call.payload().has(CommonFields.SUBSCRIPTION)) {
             UnsubscribeHandlers.close(call);
             return;
         }

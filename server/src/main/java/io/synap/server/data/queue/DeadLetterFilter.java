@@ -1,9 +1,11 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.server.core.command.DeliveryFields;
+import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -25,8 +27,8 @@ record DeadLetterFilter(@Nullable DeathReason reason, String error, long diedFro
         return new DeadLetterFilter(
                 reason == null ? null : reason(reason),
                 error == null ? "" : error,
-                time(arguments, DeliveryFields.DIED_FROM_MS.name(), access),
-                time(arguments, DeliveryFields.DIED_BEFORE_MS.name(), access));
+                time(arguments, DeliveryFields.DIED_FROM_MS, access),
+                time(arguments, DeliveryFields.DIED_BEFORE_MS, access));
     }
 
     private static DeathReason reason(String text) {
@@ -37,11 +39,8 @@ record DeadLetterFilter(@Nullable DeathReason reason, String error, long diedFro
         return reason;
     }
 
-    private static long time(RequestParameters arguments, String name, ShardAccessor access) {
-        long time = arguments.integer(name, 0);
-        if (time < 0) {
-            throw JsonObjectReader.invalid("'" + name + "' is negative");
-        }
+    private static long time(RequestParameters arguments, Field field, ShardAccessor access) {
+        long time = IntegerArguments.millis(arguments, field);
         return time == 0 ? 0 : access.ofWall(time);
     }
 

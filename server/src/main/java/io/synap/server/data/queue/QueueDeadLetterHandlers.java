@@ -20,7 +20,6 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.completion.RedriveStartListener;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the commands that list, show and remove messages and dead letters, and publish dead letters again. Confined
@@ -71,28 +70,13 @@ final class QueueDeadLetterHandlers {
         DeadLetterFilter filter =
                 dead ? DeadLetterFilter.of(arguments, store.commands().access()) : null;
         int limit = ListPagination.limit(arguments, limits);
-        long cursor = cursor(arguments.textOrNull(CommonFields.CURSOR));
+        long cursor = ListPagination.position(arguments.textOrNull(CommonFields.CURSOR));
         // Reports an absent queue before the result begins.
         store.report();
         QueueMessagePageWriter list =
                 new QueueMessagePageWriter(store, json, filter, cursor, limit, arguments.flag(QueueFields.PREVIEW));
         ListPagination.begin(call);
         call.defer(list);
-    }
-
-    private static long cursor(@Nullable String text) {
-        if (text == null) {
-            return 0;
-        }
-        try {
-            long cursor = Long.parseLong(text);
-            if (cursor >= 0) {
-                return cursor;
-            }
-        } catch (NumberFormatException malformed) {
-            // The cursor is invalid, as a negative one is.
-        }
-        throw new SynapException(ErrorCode.INVALID_CURSOR);
     }
 
     /** Writes a message with its payload and its history. */

@@ -8,6 +8,7 @@ import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -56,10 +57,7 @@ final class QueueReceiveHandlers {
     private void receive(CommandCall call) {
         store.readQueue(call);
         RequestParameters arguments = call.arguments();
-        long max = arguments.integer(QueueFields.MAX, 1);
-        if (max < 1 || max > limits.batchMax()) {
-            throw JsonObjectReader.invalid("'max' must be from 1 to " + limits.batchMax());
-        }
+        long max = IntegerArguments.inRange(arguments, QueueFields.MAX, 1, limits.batchMax());
         store.readConsumer(call);
         receive(call, options(arguments, (int) max, PayloadJsonCodec.Form.TEXT, Form.LIST));
     }
@@ -77,10 +75,7 @@ final class QueueReceiveHandlers {
 
     private static Options options(RequestParameters arguments, int max, PayloadJsonCodec.Form payload, Form form) {
         long lease = lease(arguments);
-        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
-        if (wait < 0) {
-            throw JsonObjectReader.invalid("'wait_ms' is negative");
-        }
+        long wait = IntegerArguments.millis(arguments, CommonFields.WAIT_MS);
         return new Options(
                 max,
                 lease,

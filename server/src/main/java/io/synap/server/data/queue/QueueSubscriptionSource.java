@@ -2,7 +2,6 @@ package io.synap.server.data.queue;
 
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommonFields;
-import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -10,6 +9,7 @@ import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
@@ -68,19 +68,11 @@ final class QueueSubscriptionSource {
                 Bytes.of(store.queue.toArray()),
                 Bytes.of(store.consumer.toArray()),
                 prefetch,
-                Math.min(prefetch, count(arguments, QueueFields.BATCH, 1)),
+                Math.min(prefetch, (int) IntegerArguments.inRange(arguments, QueueFields.BATCH, 1)),
                 QueueReceiveHandlers.lease(arguments),
                 arguments.flag(DeliveryFields.NO_ACK),
                 new QueueDeliveryEvent.Form(form, published));
         return new QueueSubscription(this, options, sink);
-    }
-
-    private static int count(RequestParameters arguments, Field field, long defaultCount) {
-        long count = arguments.integer(field, defaultCount);
-        if (count < field.min() || count > field.max()) {
-            throw JsonObjectReader.invalid("'" + field + "' must be from " + field.min() + " to " + field.max());
-        }
-        return (int) count;
     }
 
     QueueServiceAdapter store() {

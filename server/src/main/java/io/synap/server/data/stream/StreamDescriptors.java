@@ -61,6 +61,15 @@ public final class StreamDescriptors {
     public static final Field FIELDS = map("fields", ANY, "Further fields by their names.");
     public static final Field ID = string("id", "The id of the event, room:epoch:offset. It is unique in the server.");
     public static final Field OFFSET = integer("offset", "The position of the event in its room.");
+    public static final Field KEPT_COUNT =
+            integer("count", "Keep so many events.").atLeast(0);
+    public static final Field KEPT_BYTES =
+            integer("bytes", "Keep so many bytes.").atLeast(0);
+    public static final Field BEFORE_OFFSET =
+            integer("before_offset", "Remove the events before this offset.").atLeast(0);
+    public static final Field BEFORE_STREAM_ID = string("before_stream_id", "Remove the events before this stream id.");
+    public static final Field BEFORE_MS =
+            integer("before_ms", "Remove the events before this time.").atLeast(0);
     public static final Field APPROXIMATE = flag("approximate", "Remove only whole blocks, which is faster.");
     public static final Field TRIM_LIMIT = integer("limit", "The most events to remove.");
     public static final Field FROM_OFFSET =
@@ -216,14 +225,7 @@ public final class StreamDescriptors {
             .at(delete("/api/v1/streams/{room}/events/{offset}").status(204));
     public static final CommandSpec XTRIM = ON_ROOM.write("stream.xtrim", "Removes the oldest events.")
             .takes(optional(
-                    integer("count", "Keep so many events.").atLeast(0),
-                    integer("bytes", "Keep so many bytes.").atLeast(0),
-                    integer("before_offset", "Remove the events before this offset.")
-                            .atLeast(0),
-                    string("before_stream_id", "Remove the events before this stream id."),
-                    integer("before_ms", "Remove the events before this time."),
-                    APPROXIMATE,
-                    TRIM_LIMIT))
+                    KEPT_COUNT, KEPT_BYTES, BEFORE_OFFSET, BEFORE_STREAM_ID, BEFORE_MS, APPROXIMATE, TRIM_LIMIT))
             .answers(integer("removed", "The number of removed events."))
             .redis("XTRIM", -4, KeySpec.ONE)
             .countedAs("trim")

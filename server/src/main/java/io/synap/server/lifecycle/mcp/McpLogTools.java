@@ -1,9 +1,6 @@
 package io.synap.server.lifecycle.mcp;
 
-import static io.synap.protocol.command.Field.array;
-import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
-import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.server.transport.mcp.McpTool.Hint.IDEMPOTENT;
 import static io.synap.server.transport.mcp.McpTool.Hint.OPEN_WORLD;
 
@@ -13,8 +10,16 @@ import io.synap.extension.command.ExtensionFields;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
-import io.synap.logs.assistant.ticket.Ticket;
+import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.logs.descriptor.AssistantDescriptors;
+import io.synap.logs.descriptor.FindingDescriptors;
+import io.synap.logs.descriptor.KnowledgeDescriptors;
+import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.descriptor.PatternDescriptors;
+import io.synap.logs.descriptor.ProjectDescriptors;
+import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.query.logql.QuantityParser;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.server.transport.mcp.McpResource;
 import io.synap.server.transport.mcp.McpTool;
 import io.synap.server.transport.mcp.McpToolCatalogue;
@@ -28,52 +33,48 @@ import java.util.function.BiFunction;
 public final class McpLogTools {
     private static final String CURSOR = "From the answer before, with the same arguments.";
     private static final String[] LEVELS = {"trace", "debug", "info", "warn", "error", "fatal"};
-    private static final String[] SEVERITIES = Ticket.SEVERITIES.toArray(String[]::new);
-    private static final String[] STATUSES = Ticket.STATUSES.toArray(String[]::new);
 
     private static final McpTool PROJECTS = paged(
             McpTool.of(
                             "log_project_list",
-                            "logs.list_projects",
+                            ProjectDescriptors.LIST_PROJECTS,
                             "Lists the log projects. Other log tools need an id of these.")
                     .sending(McpLogTools::translate),
             McpLogPresenters::projects);
     private static final McpTool CONTEXT = project(
                     "log_context",
-                    "logs.context",
+                    TicketDescriptors.CONTEXT,
                     "Start here to learn what is wrong: the worst problems, anomalies, correlations and bottlenecks of"
                             + " a completed analysis.")
-            .takes(string("analysis", "From log_analyze. By default the latest one, which can be old.")
-                    .optional())
-            .takes(string("cursor", CURSOR).optional())
+            .accepts("analysis", "From log_analyze. By default the latest one, which can be old.")
+            .accepts("cursor", CURSOR)
             .showing(McpLogPresenters::context);
     private static final McpTool PATTERNS = paged(
             project(
                             "log_pattern_list",
-                            "logs.list_patterns",
+                            PatternDescriptors.LIST_PATTERNS,
                             "Lists the patterns of a project with their counts over all time. A pattern is a kind of"
                                     + " message, with <*> for its variable parts.")
-                    .takes(string("search", "Words that the template contains.").optional())
-                    .takes(string("level", "The least severe level.")
-                            .oneOf(LEVELS)
-                            .optional())
-                    .takes(string("order_by", "The greatest first. By default count.")
-                            .oneOf("count", "first_seen_ms", "last_seen_ms")
-                            .optional())
+                    .accepts("search", "Words that the template contains.")
+                    .accepts(string("level", "The least severe level.").oneOf(LEVELS))
+                    .accepts(string("order_by", "The greatest first. By default count.")
+                            .oneOf("count", "first_seen_ms", "last_seen_ms"))
                     .sending((payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
             McpLogPresenters::patterns);
     private static final McpTool TICKETS = paged(
-            project("ticket_list", "logs.list_tickets", "Lists the tickets of a log project, the newest first.")
-                    .takes(string("status", "Only these.").oneOf(STATUSES).optional())
-                    .takes(string("search", "Words of the title or the description, or the id of a pattern.")
-                            .optional()),
+            project(
+                            "ticket_list",
+                            TicketDescriptors.LIST_TICKETS,
+                            "Lists the tickets of a log project, the newest first.")
+                    .accepts(TicketDescriptors.STATUS.about("Only these."))
+                    .accepts("search", "Words of the title or the description, or the id of a pattern."),
             McpLogPresenters::tickets);
     private static final McpTool TICKET = whole(
             project(
                             "ticket_get",
-                            "logs.get_ticket",
+                            TicketDescriptors.GET_TICKET,
                             "Returns a ticket with the evidence from the time of its creation.")
-                    .takes(string("id", "From ticket_list.")),
+                    .requires("id", "From ticket_list."),
             McpLogPresenters::ticket);
 
     public static final List<McpTool> ALL = List.of(
@@ -88,12 +89,10 @@ public final class McpLogTools {
             createTicket(),
             TICKETS,
             TICKET,
-            project("ticket_update", "logs.update_ticket", "Changes the status or the severity of a ticket.")
-                    .takes(string("id", "From ticket_list."))
-                    .takes(string("status", "How far it is.").oneOf(STATUSES).optional())
-                    .takes(string("severity", "How urgent it is.")
-                            .oneOf(SEVERITIES)
-                            .optional())
+            project("ticket_update", TicketDescriptors.UPDATE_TICKET, "Changes the status or the severity of a ticket.")
+                    .requires("id", "From ticket_list.")
+                    .accepts("status", "How far it is.")
+                    .accepts("severity", "How urgent it is.")
                     .hinting(IDEMPOTENT)
                     .showing(McpLogPresenters::changedTicket));
 
@@ -114,7 +113,7 @@ public final class McpLogTools {
     private static McpTool analyze() {
         return selecting(project(
                         "log_analyze",
-                        "logs.start_analysis",
+                        AnalysisDescriptors.START_ANALYSIS,
                         "Analyses the records of a project, stores the result, and returns its id for log_context."))
                 .sending((payload, _) -> payload.put("wait", true))
                 .showing(McpLogPresenters::analysis);
@@ -123,40 +122,34 @@ public final class McpLogTools {
     private static McpTool search() {
         McpTool tool = project(
                         "log_search",
-                        "logs.search",
+                        LogSearchDescriptors.SEARCH_COMMAND,
                         "Finds log records, the newest first. The tier full has stack traces and attributes.")
-                .takes(string(
-                                "q",
-                                "Words that must all occur, \"a phrase\", prefix*, OR, NOT. Quote text that has a"
-                                        + " colon.")
-                        .optional())
-                .takes(string("mode", "With meaning, q is a question in plain words. By default text.")
-                        .oneOf("text", "meaning")
-                        .optional())
-                .takes(string("level", "The least severe level.").oneOf(LEVELS).optional())
-                .takes(string("pattern_id", "Only records of this pattern.").optional())
-                .takes(string("trace_id", "Only records of this trace.").optional())
-                .takes(string("order", "With asc, the oldest first.")
-                        .oneOf("asc", "desc")
-                        .optional());
+                .accepts(
+                        "q",
+                        "Words that must all occur, \"a phrase\", prefix*, OR, NOT. Quote text that has a" + " colon.")
+                .accepts(string("mode", "With meaning, q is a question in plain words. By default text.")
+                        .oneOf("text", "meaning"))
+                .accepts(string("level", "The least severe level.").oneOf(LEVELS))
+                .accepts(string("pattern_id", "Only records of this pattern."))
+                .accepts(string("trace_id", "Only records of this trace."))
+                .accepts("order", "With asc, the oldest first.");
         return paged(selecting(tool).sending((payload, _) -> payload.put("count", true)), McpLogPresenters::records);
     }
 
     private static McpTool explain() {
         McpTool tool = project(
                         "log_explain",
-                        "logs.explain",
+                        AssistantDescriptors.EXPLAIN,
                         "Explains a pattern or an error message: what happened, the likely cause, and what to check."
                                 + " Without either, it explains an analysis.")
-                .takes(string("pattern_id", "From another log tool.").optional())
-                .takes(string("text", "An error message.").optional())
-                .takes(string("analysis", "From log_analyze.").optional())
-                .takes(string(
+                .accepts("pattern_id", "From another log tool.")
+                .accepts("text", "An error message.")
+                .accepts("analysis", "From log_analyze.")
+                .accepts(string(
                                 "ai",
                                 "With auto, the project's AI provider answers, which costs money. By default off: rules"
                                         + " answer.")
-                        .oneOf("off", "auto")
-                        .optional())
+                        .oneOf("off", "auto"))
                 .sending((payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
                 .hinting(OPEN_WORLD);
         return whole(tool, McpLogPresenters::explanation);
@@ -165,24 +158,22 @@ public final class McpLogTools {
     private static McpTool correlate() {
         McpTool tool = project(
                         "log_correlate",
-                        "logs.find_error_correlations",
+                        FindingDescriptors.FIND_ERROR_CORRELATIONS,
                         "Finds the patterns that come before or after errors more often than by chance. Use it to look"
                                 + " for a cause; it proves none.")
-                .takes(integer("lag_ms", "The longest time between the two.").optional())
-                .takes(string("by", "What is compared. By default pattern.")
-                        .oneOf("pattern", "source")
-                        .optional());
+                .accepts("lag_ms", "The longest time between the two.")
+                .accepts(string("by", "What is compared. By default pattern.").oneOf("pattern", "source"));
         return whole(selecting(tool), McpLogPresenters::correlations);
     }
 
     private static McpTool knowledge() {
         McpTool tool = project(
                         "knowledge_search",
-                        "logs.knowledge.suggest",
+                        KnowledgeDescriptors.SUGGEST,
                         "Finds causes and solutions that people have written down for a pattern or an error, the best"
                                 + " first. Give pattern_id or text.")
-                .takes(string("pattern_id", "From another log tool.").optional())
-                .takes(string("text", "An error message or a question.").optional())
+                .accepts("pattern_id", "From another log tool.")
+                .accepts("text", "An error message or a question.")
                 .sending((payload, _) -> payload.put("limit", KnowledgeSuggester.LIMIT_MAX));
         return whole(tool, McpLogPresenters::suggestions);
     }
@@ -190,40 +181,33 @@ public final class McpLogTools {
     private static McpTool createTicket() {
         return project(
                         "ticket_create",
-                        "logs.create_ticket",
+                        TicketDescriptors.CREATE_TICKET,
                         "Creates a ticket for people, with a copy of the evidence. The same call again returns the same"
                                 + " ticket.")
-                .takes(string("title", "The problem in one line, at most 200 characters."))
-                .takes(string("description", "What is wrong and what to do, at most 4000 characters.")
-                        .optional())
-                .takes(string("severity", "By default medium.")
-                        .oneOf(SEVERITIES)
-                        .optional())
-                .takes(string("analysis", "The id of the analysis that shows it.")
-                        .optional())
-                .takes(array("patterns", STRING, "The ids of up to 10 patterns that show it.")
-                        .optional())
+                .requires("title", "The problem in one line, at most 200 characters.")
+                .accepts("description", "What is wrong and what to do, at most 4000 characters.")
+                .accepts("severity", "By default medium.")
+                .accepts("analysis", "The id of the analysis that shows it.")
+                .accepts("patterns", "The ids of up to 10 patterns that show it.")
                 .hinting(IDEMPOTENT)
                 .showing(McpLogPresenters::changedTicket);
     }
 
-    private static McpTool project(String name, String command, String description) {
+    private static McpTool project(String name, CommandSpec command, String description) {
         return McpTool.of(name, command, description)
-                .takes(string("project", "From log_project_list."))
+                .requires("project", "From log_project_list.")
                 .sending(McpLogTools::translate);
     }
 
     private static McpTool selecting(McpTool tool) {
-        return tool.takes(string("from", "A time such as 2026-01-31T12:00:00Z, or now-2h. By default all time.")
-                        .optional())
-                .takes(string("to", "The end, in the same form.").optional())
-                .takes(string("source", "The id of a source or file, as records have it. Not its name.")
-                        .optional());
+        return tool.accepts(string("from", "A time such as 2026-01-31T12:00:00Z, or now-2h. By default all time."))
+                .accepts(string("to", "The end, in the same form."))
+                .accepts(string("source", "The id of a source or file, as records have it. Not its name."));
     }
 
     /** For a list with cursors of its own. */
     private static McpTool paged(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
-        return tool.takes(string("cursor", CURSOR).optional())
+        return tool.accepts(string("cursor", CURSOR))
                 .sending((payload, input) ->
                         payload.put("limit", input.tier().rowsMax()).put(ExtensionFields.ROW_CURSORS.name(), true))
                 .showing(show);
@@ -231,7 +215,7 @@ public final class McpLogTools {
 
     /** For a command that gives its whole result at each call. */
     private static McpTool whole(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
-        return tool.takes(string("cursor", CURSOR).optional())
+        return tool.accepts(string("cursor", CURSOR))
                 .sending((payload, _) -> payload.remove("cursor"))
                 .showing(show);
     }

@@ -1,7 +1,5 @@
 package io.synap.server.transport.mcp;
 
-import static io.synap.protocol.command.Field.any;
-import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
@@ -11,6 +9,7 @@ import static io.synap.server.transport.mcp.McpTool.Hint.IDEMPOTENT;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.List;
 import java.util.stream.Stream;
@@ -25,7 +24,7 @@ final class McpDataTools {
 
     private static final McpTool KEY_GET = key(
                     "key_get", "kv.get", "Returns the value and the version of a key. A long value comes in parts.")
-            .takes(integer("offset", OFFSET).optional())
+            .accepts(integer("offset", OFFSET))
             .sending((payload, _) -> payload.put("version", true))
             .showing(McpDataPresenters::key);
 
@@ -39,13 +38,11 @@ final class McpDataTools {
                                     "stream.read",
                                     "Returns a page of a room's events and removes none. Long data is cut;"
                                             + " room_get_event returns all of it.")
-                            .takes(string(
-                                            "from",
-                                            "first, last, an offset such as next_from, or a time such as"
-                                                    + " 2026-01-31T12:00:00Z.")
-                                    .optional())
-                            .takes(flag("reverse", "Reads from newer to older events, by default from the last one.")
-                                    .optional()),
+                            .accepts(
+                                    "from",
+                                    "first, last, an offset such as next_from, or a time such as"
+                                            + " 2026-01-31T12:00:00Z.")
+                            .accepts("reverse", "Reads from newer to older events, by default from the last one."),
                     1)
             .showing(McpDataPresenters::events);
 
@@ -63,9 +60,8 @@ final class McpDataTools {
     private static List<McpTool> keys() {
         return List.of(
                 paged(
-                                McpTool.of("key_list", "kv.scan", "Lists the names of keys, in no particular order.")
-                                        .takes(string("pattern", "A glob pattern such as user:*.")
-                                                .optional()),
+                                tool("key_list", "kv.scan", "Lists the names of keys, in no particular order.")
+                                        .accepts("pattern", "A glob pattern such as user:*."),
                                 2)
                         .showing((result, input) ->
                                 McpDataPresenters.list("keys", result.path("keys"), result.path("cursor"), input)),
@@ -75,25 +71,21 @@ final class McpDataTools {
                                 "kv.set",
                                 "Sets a key, and replaces its value and its expiry if it exists. The result's written"
                                         + " is false if nx has found the key.")
-                        .takes(any("value", TEXT).optional())
-                        .takes(string("value_base64", BYTES).optional())
-                        .takes(integer("ttl", "Seconds until the key expires. By default it never does.")
-                                .optional())
-                        .takes(flag("nx", "Sets the key only if it does not exist.")
-                                .optional())
-                        .takes(integer("if_version", "Sets the key only if it has this version, from key_get.")
-                                .optional())
+                        .accepts("value", TEXT)
+                        .accepts("value_base64", BYTES)
+                        .accepts("ttl", "Seconds until the key expires. By default it never does.")
+                        .accepts("nx", "Sets the key only if it does not exist.")
+                        .accepts("if_version", "Sets the key only if it has this version, from key_get.")
                         .sending((payload, _) -> dropUnused(payload, "value", "value_base64"))
                         .hinting(DESTRUCTIVE, IDEMPOTENT),
                 key("key_delete", "kv.del", "Removes a key.")
-                        .takes(integer("if_version", "Removes the key only if it has this version, from key_get.")
-                                .optional())
+                        .accepts("if_version", "Removes the key only if it has this version, from key_get.")
                         .hinting(DESTRUCTIVE, IDEMPOTENT));
     }
 
     private static List<McpTool> queues() {
         return List.of(
-                paged(McpTool.of("queue_list", "queue.list", "Lists the names of queues."), 2)
+                paged(tool("queue_list", "queue.list", "Lists the names of queues."), 2)
                         .showing(McpDataPresenters::queues),
                 queue("queue_create", "queue.create", "Creates a queue with the default settings.")
                         .sending((payload, _) -> payload.put("nx", true))
@@ -112,18 +104,15 @@ final class McpDataTools {
                                 "queue_get_message",
                                 "queue.peek",
                                 "Returns one message without receiving it. A long payload comes in parts.")
-                        .takes(string("message_id", "From queue_messages or queue_receive."))
-                        .takes(integer("offset", OFFSET).optional())
+                        .requires("message_id", "From queue_messages or queue_receive.")
+                        .accepts(integer("offset", OFFSET))
                         .showing((result, input) -> McpDataPresenters.value(result, "payload", input, REPEAT)),
                 queue("queue_publish", "queue.publish", "Adds a message to a queue.")
-                        .takes(any("payload", TEXT).optional())
-                        .takes(string("payload_base64", BYTES).optional())
-                        .takes(integer("priority", "From 0 to 9. A higher one is delivered first.")
-                                .optional())
-                        .takes(integer("delay_ms", "Milliseconds until the message can be received.")
-                                .optional())
-                        .takes(string("dedup_id", "A second message with this id is dropped, so that a retry is safe.")
-                                .optional())
+                        .accepts("payload", TEXT)
+                        .accepts("payload_base64", BYTES)
+                        .accepts("priority", "From 0 to 9. A higher one is delivered first.")
+                        .accepts("delay_ms", "Milliseconds until the message can be received.")
+                        .accepts("dedup_id", "A second message with this id is dropped, so that a retry is safe.")
                         .sending((payload, _) -> dropUnused(payload, "payload", "payload_base64"))
                         .sending((payload, _) -> asText(payload)));
     }
@@ -136,20 +125,18 @@ final class McpDataTools {
                                 "Receives the next message under a lease, which hides it from other consumers. Call"
                                         + " queue_ack when its work is done; otherwise it is delivered again. To only"
                                         + " look, use queue_messages.")
-                        .takes(integer("lease_ms", "Milliseconds of the lease. By default the queue's setting.")
-                                .optional())
-                        .takes(integer("wait_ms", "Milliseconds to wait for a message. By default 0.")
-                                .optional())
+                        .accepts("lease_ms", "Milliseconds of the lease. By default the queue's setting.")
+                        .accepts("wait_ms", "Milliseconds to wait for a message. By default 0.")
                         .sending((payload, _) -> payload.put("consumer", "mcp"))
                         .showing(McpDataPresenters::delivery),
                 queue("queue_ack", "queue.ack", "Acknowledges a received message, which removes it from the queue.")
-                        .takes(string("receipt", RECEIPT))
+                        .requires("receipt", RECEIPT)
                         .hinting(DESTRUCTIVE, IDEMPOTENT),
                 queue(
                                 "queue_release",
                                 "queue.nack",
                                 "Returns a received message to the queue. The delivery does not count as an attempt.")
-                        .takes(string("receipt", RECEIPT))
+                        .requires("receipt", RECEIPT)
                         .sending((payload, _) -> payload.put("release", true))
                         .hinting(IDEMPOTENT));
     }
@@ -157,63 +144,63 @@ final class McpDataTools {
     private static List<McpTool> rooms() {
         return List.of(
                 paged(
-                                McpTool.of(
+                                tool(
                                                 "room_list",
                                                 "stream.rooms",
                                                 "Lists rooms, which are streams of events, with their lengths.")
-                                        .takes(string("prefix", "The start of their names.")
-                                                .optional()),
+                                        .accepts("prefix", "The start of their names."),
                                 1)
                         .showing((result, input) -> page("rooms", result, input)),
                 room("room_create", "stream.create", "Creates a room with the default settings.")
                         .hinting(IDEMPOTENT),
                 ROOM_READ,
                 room("room_get_event", "stream.get", "Returns one event. Long data comes in parts.")
-                        .takes(integer("event_offset", "The offset of the event in its room, from room_read."))
-                        .takes(integer("offset", OFFSET).optional())
+                        .requires(integer("event_offset", "The offset of the event in its room, from room_read."))
+                        .accepts(integer("offset", OFFSET))
                         .sending((payload, _) -> payload.set("offset", payload.remove("event_offset")))
                         .showing((result, input) -> McpDataPresenters.value(result, "data", input, REPEAT)),
                 room("room_publish", "stream.publish", "Appends an event to a room.")
-                        .takes(string("event", "The type of the event, such as order.created."))
-                        .takes(map("data", ANY, "The data of the event.").optional())
-                        .takes(string("text", "Text, instead of data.").optional())
-                        .takes(string("data_base64", "Binary data, instead of data.")
-                                .optional())
+                        .requires("event", "The type of the event, such as order.created.")
+                        .accepts(map("data", ANY, "The data of the event."))
+                        .accepts(string("text", "Text, instead of data."))
+                        .accepts("data_base64", "Binary data, instead of data.")
                         .sending((payload, _) -> dropUnused(payload, "data", "text", "data_base64"))
                         .sending((payload, _) -> textAsData(payload)));
     }
 
+    /** A transport imports no command family, so it finds the command by name. */
+    private static McpTool tool(String name, String command, String description) {
+        return McpTool.of(name, CommandCatalogue.get(command), description);
+    }
+
     private static McpTool key(String name, String command, String description) {
-        return McpTool.of(name, command, description)
-                .takes(string("key", "The name of the key."))
+        return tool(name, command, description)
+                .requires("key", "The name of the key.")
                 .showing(McpDataPresenters::outcome);
     }
 
     private static McpTool queue(String name, String command, String description) {
-        return McpTool.of(name, command, description)
-                .takes(string("queue", "The name of the queue."))
+        return tool(name, command, description)
+                .requires("queue", "The name of the queue.")
                 .showing(McpDataPresenters::outcome);
     }
 
     private static McpTool room(String name, String command, String description) {
-        return McpTool.of(name, command, description)
-                .takes(string("room", "The name of the room."))
+        return tool(name, command, description)
+                .requires("room", "The name of the room.")
                 .showing(McpDataPresenters::outcome);
     }
 
     private static McpTool paged(McpTool tool, int factor) {
-        return limited(tool, factor)
-                .takes(string("cursor", "From the page before.").optional());
+        return limited(tool, factor).accepts("cursor", "From the page before.");
     }
 
     /** @param factor 2 if the rows are only names, of which a tier holds more */
     private static McpTool limited(McpTool tool, int factor) {
-        return tool.takes(
-                        integer("limit", "Most rows. The tier limits them too.").optional())
-                .sending((payload, input) -> {
-                    long most = (long) factor * input.tier().rowsMax();
-                    payload.put("limit", Math.min(most, payload.path("limit").asLong(most)));
-                });
+        return tool.accepts("limit", "Most rows. The tier limits them too.").sending((payload, input) -> {
+            long most = (long) factor * input.tier().rowsMax();
+            payload.put("limit", Math.min(most, payload.path("limit").asLong(most)));
+        });
     }
 
     private static ObjectNode page(String name, JsonNode result, McpToolInput input) {

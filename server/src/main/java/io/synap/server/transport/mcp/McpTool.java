@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
-import io.synap.server.core.command.CommandCatalogue;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -44,8 +43,7 @@ public record McpTool(
     }
 
     /** A tool that passes its arguments on. A command that takes {@code tier} fits its result itself. */
-    public static McpTool of(String name, String command, String description) {
-        CommandSpec spec = CommandCatalogue.get(command);
+    public static McpTool of(String name, CommandSpec spec, String description) {
         boolean fitsItself = spec.takes().names().contains(McpToolArgument.TIER.name());
         return new McpTool(
                 name,
@@ -57,13 +55,36 @@ public record McpTool(
                 (result, input) -> fitsItself ? (ObjectNode) result : input.portion((ObjectNode) result));
     }
 
-    /** See {@link McpToolArgument} for the types. */
-    public McpTool takes(Field field) {
+    /** Requires an argument of the command, with its type and its choices. The description is written for a model. */
+    public McpTool requires(String argument, String about) {
+        return requires(declared(argument, about));
+    }
+
+    /** Requires an argument that the command does not declare in this form. See {@link McpToolArgument} for the types. */
+    public McpTool requires(Field field) {
         List<McpToolArgument> all = Stream.concat(
                         arguments.stream().limit(arguments.size() - 1L),
                         Stream.of(McpToolArgument.of(field), McpToolArgument.TIER))
                 .toList();
         return new McpTool(name, command, description, all, hints, payload, presenter);
+    }
+
+    /** As {@link #requires(String, String)}, for an optional argument. */
+    public McpTool accepts(String argument, String about) {
+        return accepts(declared(argument, about));
+    }
+
+    public McpTool accepts(Field field) {
+        return requires(field.optional());
+    }
+
+    private Field declared(String argument, String about) {
+        for (Field field : command.arguments("").fields()) {
+            if (field.name().equals(argument)) {
+                return Field.field(argument, field.type(), about);
+            }
+        }
+        throw new IllegalArgumentException(command + " has no argument " + argument);
     }
 
     public McpTool hinting(Hint... all) {

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.protocol.command.Field;
-import io.synap.protocol.command.JsonType;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.value.JsonObjectReader;
 import java.util.List;
@@ -40,8 +39,9 @@ record McpToolArgument(String name, String type, boolean required, String descri
     private static final Set<String> POSITIVE = Set.of("limit", "ttl", "lease_ms", "lag_ms");
 
     static McpToolArgument of(Field field) {
-        List<String> choices = field.type() instanceof JsonType.Choice choice ? choice.values() : List.of();
-        return new McpToolArgument(field.name(), field.type().kind(), field.required(), field.description(), choices);
+
+        return new McpToolArgument(
+                field.name(), field.type().kind(), field.required(), field.description(), field.choices());
     }
 
     /** Several providers of models refuse a schema without exactly one type, or an array without {@code items}. */

@@ -33,7 +33,6 @@ import java.util.stream.IntStream;
  */
 final class BenchmarkWorkload implements AutoCloseable {
     static final List<String> FAMILIES = List.of("kv", "queue", "stream", "pubsub");
-    static final int VALUE_BYTES_MAX = 4096;
 
     /** More than the data of a run: 4 MB of keys, and a room of about 1 MiB. */
     static final long FREE_BYTES_MIN = 16 << 20;

@@ -72,7 +72,7 @@ public final class BuiltInBenchmarkCommands {
                 store.clock().millis(),
                 families(request),
                 (int) request.integer(CLIENTS, 1),
-                (int) request.integer(VALUE_BYTES, 64, 1, BenchmarkWorkload.VALUE_BYTES_MAX),
+                (int) request.integer(VALUE_BYTES, 64),
                 request.integer(DURATION_MS, 2000),
                 List.of(),
                 null);

@@ -29,7 +29,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.text.Normalizer;
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
@@ -42,9 +41,6 @@ import java.util.function.Predicate;
 public final class ProjectCommands {
     private static final int ID_CHARS_MAX = 64;
     private static final int NAME_CHARS_MAX = 200;
-    private static final int DESCRIPTION_CHARS_MAX = 1000;
-    private static final long RETENTION_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
-    private static final long RETENTION_BYTES_MAX = 1L << 50;
 
     private static final ListQuerySchema<LogProjectDefinition> FIELDS = ListQuerySchema.of(
                     "id", LogProjectDefinition::id)
@@ -228,10 +224,10 @@ public final class ProjectCommands {
         return new LogProjectDefinition(
                 project.id(),
                 name,
-                limited("description", request.text(DESCRIPTION, project.description()), DESCRIPTION_CHARS_MAX),
+                limited("description", request.text(DESCRIPTION, project.description()), (int) DESCRIPTION.max()),
                 zone(request.text(TIME_ZONE, project.timeZone())),
-                request.integer(RETENTION_MS, project.retentionMillis(), 0, RETENTION_MILLIS_MAX),
-                request.integer(RETENTION_BYTES, project.retentionBytes(), 0, RETENTION_BYTES_MAX),
+                request.integer(RETENTION_MS, project.retentionMillis()),
+                request.integer(RETENTION_BYTES, project.retentionBytes()),
                 project.createdMillis(),
                 store.clock().millis(),
                 project.deletedMillis());

@@ -47,14 +47,14 @@ public final class AnomalyCommands {
         AnomalyDetector.Options options = new AnomalyDetector.Options(
                 AnomalySensitivity.of(request.text(SENSITIVITY, "medium")),
                 kinds(request),
-                request.integer(WINDOW_MS, 0, 1000, DetectionWindows.DAY_MILLIS),
+                request.integer(WINDOW_MS, 0),
                 request.text(SESSION, "trace_id").replaceFirst("^attributes\\.", ""),
                 ZoneId.of(store.catalogue().project(request.project()).timeZone()),
                 request.time(FINDING_FROM, Long.MIN_VALUE),
                 // Nothing is missing in the future.
                 to > store.clock().millis() ? Long.MAX_VALUE : to,
                 FullScanRunner.limit(request));
-        long history = request.integer(HISTORY_MS, HISTORY_MILLIS, 0, 366 * DetectionWindows.DAY_MILLIS);
+        long history = request.integer(HISTORY_MS, HISTORY_MILLIS);
         ObjectNode filters = request.arguments().deepCopy();
         if (request.has(FINDING_FROM)) {
             filters.put("from", Math.max(options.fromMillis(), Long.MIN_VALUE + history) - history);

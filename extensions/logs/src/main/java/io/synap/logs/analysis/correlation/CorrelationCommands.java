@@ -116,7 +116,7 @@ public final class CorrelationCommands {
 
     private ObjectNode multiLog(ExtensionRequest request, Duration time) {
         String reference = request.text(REFERENCE, "");
-        long skewMax = request.integer(SKEW_MAX_MS, HOUR_MILLIS / 6, 1000, 48 * HOUR_MILLIS);
+        long skewMax = request.integer(SKEW_MAX_MS, HOUR_MILLIS / 6);
         int buckets = (int) request.integer(BUCKETS, 100);
         int limit = FullScanRunner.limit(request);
         boolean appliesSkew = request.flag(APPLY_SKEW);

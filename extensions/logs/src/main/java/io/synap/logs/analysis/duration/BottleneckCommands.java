@@ -29,7 +29,7 @@ public final class BottleneckCommands {
     }
 
     private ObjectNode find(ExtensionRequest request, Duration time) {
-        int limit = (int) request.integer(FINDING_LIMIT, LIMIT_DEFAULT, 1, BottleneckDetector.SERIES_MAX);
+        int limit = (int) request.integer(FINDING_LIMIT, LIMIT_DEFAULT);
         FilteredRecordScan selection = new FilteredRecordScan(store, request.project(), request.arguments());
         BottleneckDetector bottlenecks = new BottleneckDetector(selection.patterns());
         boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, FilteredRecordScan.Progress.within(time));

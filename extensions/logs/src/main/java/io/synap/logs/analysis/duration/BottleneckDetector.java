@@ -1,5 +1,6 @@
 package io.synap.logs.analysis.duration;
 
+import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.query.records.LogRecordQuery.Found;
@@ -16,7 +17,7 @@ import java.util.Map;
  */
 public final class BottleneckDetector {
     /** Each takes at most 20 KB. */
-    static final int SERIES_MAX = 500;
+    static final int SERIES_MAX = (int) FindingDescriptors.FINDING_LIMIT.max();
 
     private static final MathContext DIGITS = new MathContext(5);
     /** So that a duration of 0 has a logarithm. */

@@ -66,7 +66,7 @@ final class KnowledgeEditor {
 
     /** Only the project of an entry can read its versions. */
     KnowledgeEntry version(ExtensionRequest request) {
-        long version = request.integer(VERSION, 0, 1, Long.MAX_VALUE);
+        long version = request.integer(VERSION, 0);
         return knowledgeStore
                 .versions(own(request))
                 .filter(entry -> entry.version() == version)
@@ -82,7 +82,7 @@ final class KnowledgeEditor {
                 .read(own(request))
                 .filter(found -> alsoDeleted || found.deletedMs() == 0)
                 .orElseThrow(() -> notFound(request));
-        if (request.integer(EXPECTED_VERSION, entry.version(), 1, Long.MAX_VALUE) != entry.version()) {
+        if (request.integer(EXPECTED_VERSION, entry.version()) != entry.version()) {
             throw new SynapException(
                     ErrorCode.VERSION_MISMATCH,
                     "the entry has version " + entry.version() + "; read it again before you change it");

@@ -40,7 +40,6 @@ public final class PatternCommands {
     private static final Duration WAIT = Duration.ofSeconds(3);
 
     private static final int NAME_CHARS_MAX = 200;
-    private static final int VARIABLE_MAX = 60;
 
     private static final ListQuerySchema<Classified> FIELDS = ListQuerySchema.<Classified>of(
                     "id", each -> each.summary().id())
@@ -180,7 +179,7 @@ public final class PatternCommands {
     }
 
     private ExtensionReply split(ExtensionRequest request) {
-        int variable = (int) request.integer(VARIABLE, 0, 1, VARIABLE_MAX);
+        int variable = (int) request.integer(VARIABLE, 0);
         return edit(
                 request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
     }

@@ -2,6 +2,7 @@ package io.synap.logs.assistant.ai;
 
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.OutboundTransport;
+import io.synap.logs.descriptor.AssistantDescriptors;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * offers no tools to a model. Its methods wait, and check no permission. Thread-safe.
  */
 public final class AiGateway {
-    public static final int ANSWER_TOKENS_MAX = 8192;
+    public static final int ANSWER_TOKENS_MAX = (int) AssistantDescriptors.ANSWER_TOKENS.max();
 
     /** The errors which say that no model has answered. */
     public static final Set<ErrorCode> FAILURES =

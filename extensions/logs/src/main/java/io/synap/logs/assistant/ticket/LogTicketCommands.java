@@ -42,8 +42,6 @@ public final class LogTicketCommands {
     /** Finding a ticket reads the whole room. */
     private static final int TICKETS_MAX = 1000;
 
-    private static final int TITLE_CHARS_MAX = 200;
-    private static final int DESCRIPTION_CHARS_MAX = 4000;
     private static final int PATTERNS_MAX = 10;
 
     private final LogProjectStore store;
@@ -84,13 +82,12 @@ public final class LogTicketCommands {
 
     private Ticket requested(ExtensionRequest request) {
         String title = request.text(TITLE).strip();
-        if (title.isEmpty() || title.length() > TITLE_CHARS_MAX || title.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(
-                    "title has 1 to " + TITLE_CHARS_MAX + " characters, and no control characters");
+        if (title.isEmpty() || title.length() > TITLE.max() || title.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid("title has 1 to " + TITLE.max() + " characters, and no control characters");
         }
         String description = request.text(DESCRIPTION, "");
-        if (description.length() > DESCRIPTION_CHARS_MAX) {
-            throw ExtensionRequest.invalid("description has at most " + DESCRIPTION_CHARS_MAX + " characters");
+        if (description.length() > DESCRIPTION.max()) {
+            throw ExtensionRequest.invalid("description has at most " + DESCRIPTION.max() + " characters");
         }
         String random = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 12);
         long now = store.clock().millis();

@@ -1,7 +1,7 @@
 package io.synap.logs.assistant.ticket;
 
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.logs.analysis.classify.ErrorSeverity;
+import io.synap.logs.descriptor.TicketDescriptors;
 import java.util.List;
 
 /**
@@ -23,9 +23,9 @@ public record Ticket(
         long createdMs,
         long updatedMs) {
     /** Those of errors, without {@code none}. */
-    public static final List<String> SEVERITIES = ErrorSeverity.TEXTS.subList(1, ErrorSeverity.TEXTS.size());
+    public static final List<String> SEVERITIES = TicketDescriptors.SEVERITY.choices();
 
-    public static final List<String> STATUSES = List.of("open", "in_progress", "resolved", "closed");
+    public static final List<String> STATUSES = TicketDescriptors.STATUS.choices();
 
     static final ListQuerySchema<Ticket> FIELDS = ListQuerySchema.of("id", Ticket::id)
             .text("title", Ticket::title)

@@ -32,7 +32,6 @@ import java.util.stream.Stream;
 /** Creates, lists, revokes and opens share links. Thread-safe. */
 public final class ShareLinkCommands {
     private static final long LIFE_MILLIS = Duration.ofDays(7).toMillis();
-    private static final int NAME_CHARS_MAX = 100;
 
     private final LogProjectStore store;
     private final LinkSettings settings;
@@ -90,9 +89,8 @@ public final class ShareLinkCommands {
         request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
         String name = request.text(NAME, "").strip();
-        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(
-                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
+        if (name.length() > NAME.max() || name.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid("name has at most " + NAME.max() + " characters, and no control characters");
         }
         long life = life(request);
         long maxViews = request.integer(MAX_VIEWS, 0);

@@ -2,6 +2,7 @@ package io.synap.logs.query.index;
 
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * minus sign with parentheses. Confined to one thread.
  */
 final class SearchQueryParser {
-    private static final int CHARS_MAX = 2000;
+    private static final int CHARS_MAX = (int) LogSearchDescriptors.Q.max();
     private static final int TERMS_MAX = 64;
     private static final int DEPTH_MAX = 16;
 

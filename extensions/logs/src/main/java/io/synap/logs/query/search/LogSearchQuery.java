@@ -12,9 +12,7 @@ import io.synap.logs.query.index.IndexSearch;
 import io.synap.logs.query.index.SearchCriteria;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
-import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isLate) {
 
     private static final int PATTERNS_DEFAULT = 5;
-    private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
 
     /** @param finder gives the patterns for a query and a limit */
     static LogSearchQuery of(
@@ -35,7 +32,7 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             ExtensionRequest request,
             BiFunction<String, Integer, SemanticPatternSearch.Result> finder) {
         String mode = request.text(MODE, "text");
-        if (!Set.of("text", "meaning", "both").contains(mode)) {
+        if (!MODE.choices().contains(mode)) {
             throw ExtensionRequest.invalid("mode must be text, meaning or both");
         }
         int most = (int) request.integer(PATTERNS, PATTERNS_DEFAULT);
@@ -44,7 +41,7 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             if (request.has(FROM)) {
                 throw ExtensionRequest.invalid("a search has from or last_ms, not both");
             }
-            arguments.put("from", store.clock().millis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
+            arguments.put("from", store.clock().millis() - request.integer(LAST_MS, 0));
         }
         if (mode.equals("text")) {
             return new LogSearchQuery(SearchCriteria.of(store, request.project(), arguments), null, false);

@@ -42,7 +42,6 @@ public final class SavedSearches {
     private static final int SEARCHES_MAX = 1000;
     private static final int QUERY_BYTES_MAX = 4096;
     private static final int NAME_CHARS_MAX = 200;
-    private static final int DESCRIPTION_CHARS_MAX = 1000;
 
     /** What a query can have beside the filters. */
     private static final Set<String> KEPT =
@@ -104,7 +103,7 @@ public final class SavedSearches {
                 before.project(),
                 before.id(),
                 text(request, NAME, before.name(), NAME_CHARS_MAX),
-                text(request, DESCRIPTION, before.description(), DESCRIPTION_CHARS_MAX),
+                text(request, DESCRIPTION, before.description(), (int) DESCRIPTION.max()),
                 query,
                 before.createdMs(),
                 store.clock().millis());

@@ -37,7 +37,7 @@ public final class SemanticSearchCommands {
     }
 
     private ExtensionReply find(ExtensionRequest request) {
-        int limit = (int) request.integer(PATTERN_LIMIT, 10, 1, SemanticPatternSearch.LIMIT_MAX);
+        int limit = (int) request.integer(PATTERN_LIMIT, 10);
         SemanticPatternSearch.Result found = search.find(request.project(), request.text(QUESTION), limit);
         List<Row> rows =
                 found.matches().stream().map(SemanticSearchCommands::row).toList();

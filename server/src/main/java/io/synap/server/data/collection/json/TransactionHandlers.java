@@ -155,7 +155,7 @@ final class TransactionHandlers {
     }
 
     private void watch(CommandCall call) {
-        List<String> keys = call.payload().texts("keys", limits.batchMax());
+        List<String> keys = call.payload().texts(TransactionDescriptors.KEYS, limits.batchMax());
         List<Watched> watched = new ArrayList<>();
         ResultEncoder out = done(call, "Keys watched").name("versions").beginObject();
         for (String key : keys.stream().distinct().toList()) {
@@ -194,12 +194,12 @@ final class TransactionHandlers {
     private void run(CommandCall call) {
         JsonObjectReader payload = call.payload();
         List<Step> steps = new ArrayList<>();
-        for (JsonNode each : payload.array("commands", limits.batchMax())) {
+        for (JsonNode each : payload.array(TransactionDescriptors.COMMANDS, limits.batchMax())) {
             JsonObjectReader command = JsonObjectReader.of(each);
             steps.add(new Step(command.text("command"), each.path("payload")));
         }
         List<Watched> watched = new ArrayList<>();
-        JsonObjectReader versions = payload.object("watch");
+        JsonObjectReader versions = payload.object(TransactionDescriptors.WATCH);
         for (String key : versions.names()) {
             if (watched.size() == limits.batchMax()) {
                 throw JsonObjectReader.invalid("field 'watch' holds more than " + limits.batchMax() + " elements");
@@ -208,7 +208,7 @@ final class TransactionHandlers {
             call.identity().rights().require(PermissionDomain.KV, Permission.READ, scratch.set(key));
             watched.add(new Watched(scratch.toArray(), version));
         }
-        JsonObjectReader offsets = payload.object("watch_rooms");
+        JsonObjectReader offsets = payload.object(TransactionDescriptors.WATCH_ROOMS);
         Map<Bytes, Long> rooms = new HashMap<>();
         for (String room : offsets.names()) {
             if (rooms.size() == limits.batchMax()) {

@@ -4,11 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -38,7 +40,7 @@ public final class StreamEventHandlers {
     }
 
     private void publish(CommandCall call) {
-        JsonObjectReader fields = store.roomToPublish(call, given -> given.has("events"));
+        JsonObjectReader fields = store.roomToPublish(call, given -> given.has(StreamDescriptors.EVENTS));
         ResultEncoder out = call.out();
         String room = RoomIdentity.text(store.room.toArray());
         if (!fields.has(StreamDescriptors.EVENTS)) {
@@ -84,7 +86,7 @@ public final class StreamEventHandlers {
         }
         reject(query, "without correlation_id", "cursor");
         boolean back = query.flag(StreamDescriptors.REVERSE);
-        long wait = StreamServiceAdapter.waitMillis(query);
+        long wait = IntegerArguments.millis(query, CommonFields.WAIT_MS);
         if (back && wait > 0) {
             throw JsonObjectReader.invalid("'reverse' and 'wait_ms' exclude each other");
         }

@@ -3,7 +3,6 @@ package io.synap.server.data.stream.event;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -127,15 +126,6 @@ public final class StreamServiceAdapter {
 
     public int limit(RequestParameters arguments, int defaultLimit) {
         return ListPagination.limit(arguments, defaultLimit, limits);
-    }
-
-    /** How long a command waits for events, from the argument {@code wait_ms}. */
-    public static long waitMillis(RequestParameters arguments) {
-        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
-        if (wait < 0) {
-            throw JsonObjectReader.invalid("'wait_ms' is negative");
-        }
-        return wait;
     }
 
     /** Maximum number of events in one request. */

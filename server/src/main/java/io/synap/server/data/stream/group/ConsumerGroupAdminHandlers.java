@@ -83,7 +83,7 @@ public final class ConsumerGroupAdminHandlers {
         store.names(call);
         JsonObjectReader fields = call.payload();
         String type = fields.textOrNull(SharedGroupDescriptors.TYPE);
-        if (type != null && !type.equals(SharedGroupSnapshot.SHARED) && !type.equals(EXCLUSIVE)) {
+        if (type != null && !SharedGroupDescriptors.TYPE.choices().contains(type)) {
             throw JsonObjectReader.invalid("'type' must be shared or exclusive");
         }
         boolean present = store.exists();

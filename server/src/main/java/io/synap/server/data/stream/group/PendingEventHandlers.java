@@ -59,7 +59,8 @@ public final class PendingEventHandlers {
         RequestParameters arguments = call.arguments();
         int limit = store.rooms.limit(arguments);
         String consumer = arguments.textOrNull(DeliveryFields.CONSUMER);
-        long next = cursor(arguments.textOrNull(CommonFields.CURSOR));
+        String cursor = arguments.textOrNull(CommonFields.CURSOR);
+        long next = "".equals(cursor) ? 0 : ListPagination.position(cursor);
         List<PendingEventSnapshot> found = new ArrayList<>();
         while (next >= 0 && found.size() < limit) {
             long from = next;
@@ -69,21 +70,6 @@ public final class PendingEventHandlers {
         ResultEncoder out = ListPagination.begin(call);
         found.forEach(each -> each.write(out));
         ListPagination.end(out, limit, next < 0 ? null : Long.toString(next));
-    }
-
-    private static long cursor(@Nullable String text) {
-        if (text == null || text.isEmpty()) {
-            return 0;
-        }
-        try {
-            long offset = Long.parseLong(text);
-            if (offset >= 0) {
-                return offset;
-            }
-        } catch (NumberFormatException malformed) {
-            // The error is the same as for a negative number.
-        }
-        throw new SynapException(ErrorCode.INVALID_CURSOR);
     }
 
     /** Copies items from an offset on; returns the offset of the next one, or -1 after the last. */

@@ -3,11 +3,13 @@ package io.synap.server.data.stream.group;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -16,7 +18,6 @@ import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.RoomIdentity;
-import io.synap.server.data.stream.event.StreamServiceAdapter;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -57,7 +58,7 @@ public final class SharedGroupDeliveryHandlers {
         String consumer = fields.text(DeliveryFields.CONSUMER);
         byte[] room = store.room().toArray();
         byte[] group = store.group.toArray();
-        long wait = StreamServiceAdapter.waitMillis(fields);
+        long wait = IntegerArguments.millis(fields, CommonFields.WAIT_MS);
         LongPollReply attempt = (out, last) -> {
             store.room().set(room);
             store.group.set(group);
@@ -135,7 +136,7 @@ public final class SharedGroupDeliveryHandlers {
     private void extend(CommandCall call) {
         store.shared(call);
         long lease = call.payload().integer(SharedGroupDescriptors.EXTEND_LEASE_MS);
-        if (lease < 1) {
+        if (lease < SharedGroupDescriptors.EXTEND_LEASE_MS.min()) {
             throw JsonObjectReader.invalid("field 'lease_ms' must be at least 1");
         }
         settle(call, deliveries.beginExtend(store.room(), store.group, lease));

@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.group;
 
+import io.synap.protocol.command.Field;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.value.JsonObjectReader;
@@ -24,35 +25,28 @@ final class SharedGroupSettingsJson {
     /** Returns the settings with those changes that the fields contain. */
     static Config read(JsonObjectReader fields, Config before) {
         Config config = new Config(
-                millis(fields, SharedGroupDescriptors.LEASE_MS.name(), before.leaseMillis()),
-                count(fields, SharedGroupDescriptors.MAX_DELIVERIES.name(), before.deliveriesMax()),
-                millis(fields, SharedGroupDescriptors.BACKOFF_MIN_MS.name(), before.backoffMinMillis()),
-                millis(fields, SharedGroupDescriptors.BACKOFF_MAX_MS.name(), before.backoffMaxMillis()),
+                setting(fields, SharedGroupDescriptors.LEASE_MS, before.leaseMillis()),
+                (int) setting(fields, SharedGroupDescriptors.MAX_DELIVERIES, before.deliveriesMax()),
+                setting(fields, SharedGroupDescriptors.BACKOFF_MIN_MS, before.backoffMinMillis()),
+                setting(fields, SharedGroupDescriptors.BACKOFF_MAX_MS, before.backoffMaxMillis()),
                 fields.has(SharedGroupDescriptors.PROTECTS_EVENTS)
                         ? fields.flag(SharedGroupDescriptors.PROTECTS_EVENTS)
                         : before.protectsEvents(),
-                count(fields, DeliveryFields.DEAD_LETTERS_MAX.name(), before.deadLettersMax()),
-                count(fields, SharedGroupDescriptors.PENDING_MAX.name(), before.pendingMax()));
+                (int) setting(fields, DeliveryFields.DEAD_LETTERS_MAX, before.deadLettersMax()),
+                (int) setting(fields, SharedGroupDescriptors.PENDING_MAX, before.pendingMax()));
         if (config.backoffMinMillis() > config.backoffMaxMillis()) {
             throw JsonObjectReader.invalid("'backoff_min_ms' exceeds 'backoff_max_ms'");
         }
         return config;
     }
 
-    private static long millis(JsonObjectReader fields, String name, long before) {
-        long value = fields.integer(name, before);
-        if (value < 0 || value > Config.MILLIS_MAX) {
-            throw JsonObjectReader.invalid("field '" + name + "' must be between 0 and " + Config.MILLIS_MAX);
+    /** The engine refuses a value below the field's minimum. */
+    private static long setting(JsonObjectReader fields, Field field, long before) {
+        long value = fields.integer(field, before);
+        if (value < 0 || value > field.max()) {
+            throw JsonObjectReader.invalid("field '" + field + "' must be between 0 and " + field.max());
         }
         return value;
-    }
-
-    private static int count(JsonObjectReader fields, String name, int before) {
-        long value = fields.integer(name, before);
-        if (value < 0 || value > Integer.MAX_VALUE) {
-            throw JsonObjectReader.invalid("field '" + name + "' must be between 0 and " + Integer.MAX_VALUE);
-        }
-        return (int) value;
     }
 
     static void write(ResultEncoder out, Config config) {

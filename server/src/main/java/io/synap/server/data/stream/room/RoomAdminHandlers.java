@@ -1,6 +1,7 @@
 package io.synap.server.data.stream.room;
 
 import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.server.core.dispatch.CommandCall;
@@ -91,17 +92,18 @@ final class RoomAdminHandlers {
     }
 
     /** The fields that can determine which events a trim removes. */
+    @SuppressWarnings("ImmutableEnumChecker") // Field is immutable.
     private enum Bound {
-        COUNT("count", Trim.By.LENGTH),
-        BYTES("bytes", Trim.By.BYTES),
-        OFFSET("before_offset", Trim.By.OFFSET),
-        ID("before_stream_id", Trim.By.ID),
-        TIME("before_ms", Trim.By.TIME);
+        COUNT(StreamDescriptors.KEPT_COUNT, Trim.By.LENGTH),
+        BYTES(StreamDescriptors.KEPT_BYTES, Trim.By.BYTES),
+        OFFSET(StreamDescriptors.BEFORE_OFFSET, Trim.By.OFFSET),
+        ID(StreamDescriptors.BEFORE_STREAM_ID, Trim.By.ID),
+        TIME(StreamDescriptors.BEFORE_MS, Trim.By.TIME);
 
-        private final String field;
+        private final Field field;
         private final Trim.By by;
 
-        Bound(String field, Trim.By by) {
+        Bound(Field field, Trim.By by) {
             this.field = field;
             this.by = by;
         }
@@ -116,7 +118,7 @@ final class RoomAdminHandlers {
                 return new Trim(by, approximate, id.millis(), id.sequence(), limit);
             }
             long bound = fields.integer(field);
-            if (bound < 0) {
+            if (!field.allows(bound)) {
                 throw JsonObjectReader.invalid("field '" + field + "' must not be negative");
             }
             return new Trim(by, approximate, bound, 0, limit);

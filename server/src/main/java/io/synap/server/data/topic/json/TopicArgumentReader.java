@@ -156,11 +156,7 @@ final class TopicArgumentReader {
 
     /** Maximum number of names in the requested page. */
     int limit(RequestParameters arguments) {
-        long limit = arguments.has(CommonFields.LIMIT) ? arguments.integer(CommonFields.LIMIT) : LIST_DEFAULT;
-        if (limit < 1 || limit > listMax) {
-            throw JsonObjectReader.invalid("'limit' must be 1 to " + listMax);
-        }
-        return (int) limit;
+        return ListPagination.strictLimit(arguments, LIST_DEFAULT, listMax);
     }
 
     /** Maximum number of names in a list without an argument {@code limit}. */

@@ -3,6 +3,7 @@ package io.synap.server.data.topic.json;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.TopicPartitioner;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
@@ -137,8 +138,8 @@ final class TopicEventHandlers {
         int partition = store.partition(call);
         var state = commands.partition(topic, partition);
         var arguments = call.arguments();
-        long from = arguments.integer("from_offset", state.firstOffset());
-        long wait = arguments.integer("wait_ms", 0);
+        long from = arguments.integer(StreamDescriptors.FROM_OFFSET, state.firstOffset());
+        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
         events.answer(
                 call,
