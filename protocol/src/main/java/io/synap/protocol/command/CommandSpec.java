@@ -160,15 +160,6 @@ public final class CommandSpec {
         return edit(spec -> spec.routes = List.copyOf(all));
     }
 
-    /** Adds an HTTP route, and the same at further paths. */
-    public CommandSpec at(Route route, String... furtherPaths) {
-        at(route);
-        for (String path : furtherPaths) {
-            at(route.at(path));
-        }
-        return this;
-    }
-
     /** The variables of its paths that are none of its arguments. */
     public CommandSpec pathVariables(Field... variables) {
         return edit(spec -> spec.pathVariables = FieldSchema.of(variables));

@@ -33,7 +33,7 @@ public final class CommonFields {
     public static final Field PAGE_LIMIT = integer("limit", "The most items of this page.");
     public static final Field NEXT_CURSOR =
             CURSOR.about("The cursor for the next page; null on the last one.").orNull();
-    public static final Field TOTAL = integer("total", "The number of items on all pages.");
+    private static final Field TOTAL = integer("total", "The number of items on all pages.");
     public static final FieldSchema PAGE =
             FieldSchema.type("Page", PAGE_LIMIT, NEXT_CURSOR.optional(), TOTAL.optional());
     public static final Field PAGE_METADATA = field("metadata", PAGE, "The position of this page.");

@@ -79,6 +79,16 @@ public final class FieldSchema implements FieldSource, JsonType {
         return new FieldSchema(changed, undeclared, "", null);
     }
 
+    /** The same fields, of which only these stay required. */
+    public FieldSchema requiring(Field... required) {
+        return map(field -> List.of(required).contains(field) ? field : field.optional());
+    }
+
+    public FieldSchema except(Field... removed) {
+        Set<String> removedNames = of(removed).names;
+        return without(field -> removedNames.contains(field.name()));
+    }
+
     public FieldSchema without(Predicate<Field> removed) {
         List<Field> kept = new ArrayList<>(fields);
         kept.removeIf(removed);

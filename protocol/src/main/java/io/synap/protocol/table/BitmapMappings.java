@@ -15,6 +15,7 @@ import static io.synap.protocol.table.RespCommandMapping.mapping;
 import static io.synap.protocol.table.RespCommandMapping.word;
 
 import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
@@ -24,26 +25,35 @@ final class BitmapMappings {
     private static final Argument VALUE = FieldType.INTEGER.named("value", "The bit: 0 or 1.");
     private static final Argument END =
             FieldType.INTEGER.named("end", "The last position; a negative number counts from the end.");
-    private static final Argument UNIT = FieldType.WORD
-            .named(
-                    "unit",
-                    "What start and end count. If it is absent: bit, but byte for the route /api/v1/bitmaps/{key}.")
-            .oneOf("byte", "bit");
+    private static final Argument UNIT = FieldType.choice(
+            "unit",
+            "What start and end count. If it is absent: bit, but byte for the route /api/v1/bitmaps/{key}.",
+            "byte",
+            "bit");
 
     private static final Result COUNT =
             RespReplyConversion.INTEGER.named("count", "The estimated number of different elements.");
+    private static final Argument ELEMENTS =
+            FieldType.OCTETS.named("elements", "The elements. An array of numbers stands for these bytes.");
+    private static final Argument TTL_SECS =
+            FieldType.INTEGER.named("ttl_secs", "The time to live of the key, in seconds.");
+    private static final Argument SOURCES = FieldType.KEYS.named("sources", "The keys to add to the destination.");
+    private static final Result POSITION = RespReplyConversion.POSITION.named(
+            "position", "The position of the first such bit; null if there is none.");
+    private static final Argument OPERATION =
+            FieldType.choice("operation", "The operation.", "and", "or", "xor", "not");
+    private static final Argument SOURCE_KEYS = FieldType.KEYS.named("source_keys", "The keys to combine.");
+    private static final Argument OPERATIONS = FieldType.OPERATIONS.named(
+            "operations",
+            "Each has operation (get, set, incrby), offset, width, and perhaps signed, value, increment and overflow"
+                    + " (wrap, sat, fail).");
+    private static final Result RESULTS = RespReplyConversion.VALUES.named(
+            "results", "The result of each operation; null after an overflow with fail.");
+    private static final Part RANGE = ifGiven(START.orElse("0"), END.orElse("-1"), UNIT.orElse("bit"));
 
     static final List<RespCommandMapping> ALL = List.of(
-            mapping(
-                            "hyperloglog.pfadd",
-                            "PFADD",
-                            KEY,
-                            ifGiven(FieldType.OCTETS.named(
-                                    "elements", "The elements. An array of numbers stands for these bytes.")))
-                    .then(ifGiven(
-                            word("EXPIRE"),
-                            KEY,
-                            FieldType.INTEGER.named("ttl_secs", "The time to live of the key, in seconds.")))
+            mapping("hyperloglog.pfadd", "PFADD", KEY, ifGiven(ELEMENTS))
+                    .then(ifGiven(word("EXPIRE"), KEY, TTL_SECS))
                     .answers(ADDED, echo(KEY))
                     .at(post("/api/v1/hyperloglogs/{key}"))
                     .at(post("/hyperloglog/{key}/pfadd").compatible()),
@@ -51,11 +61,7 @@ final class BitmapMappings {
                     .answers(COUNT, echo(KEY))
                     .at(get("/api/v1/hyperloglogs/{key}"))
                     .at(get("/hyperloglog/{key}/pfcount").compatible()),
-            mapping(
-                            "hyperloglog.pfmerge",
-                            "PFMERGE",
-                            DESTINATION,
-                            FieldType.KEYS.named("sources", "The keys to add to the destination."))
+            mapping("hyperloglog.pfmerge", "PFMERGE", DESTINATION, SOURCES)
                     .then(word("PFCOUNT"), DESTINATION)
                     .answers(COUNT, echo(DESTINATION))
                     .at(post("/hyperloglog/{destination}/pfmerge").compatible()),
@@ -70,45 +76,18 @@ final class BitmapMappings {
                     .answers(RespReplyConversion.INTEGER.named("value", "The bit: 0 or 1."), echo(KEY), echo(OFFSET))
                     .at(get("/api/v1/bitmaps/{key}/bits/{offset}"))
                     .at(get("/bitmap/{key}/getbit/{offset}").compatible()),
-            mapping(
-                            "bitmap.bitcount",
-                            "BITCOUNT",
-                            KEY,
-                            ifGiven(START.orElse("0"), END.orElse("-1"), UNIT.orElse("bit")))
+            mapping("bitmap.bitcount", "BITCOUNT", KEY, RANGE)
                     .answers(RespReplyConversion.INTEGER.named("count", "The number of bits that are 1."), echo(KEY))
                     .at(get("/api/v1/bitmaps/{key}"))
                     .at(get("/bitmap/{key}/bitcount").compatible()),
-            mapping(
-                            "bitmap.bitpos",
-                            "BITPOS",
-                            KEY,
-                            VALUE,
-                            ifGiven(START.orElse("0"), END.orElse("-1"), UNIT.orElse("bit")))
-                    .answers(
-                            RespReplyConversion.POSITION.named(
-                                    "position", "The position of the first such bit; null if there is none."),
-                            echo(KEY))
+            mapping("bitmap.bitpos", "BITPOS", KEY, VALUE, RANGE)
+                    .answers(POSITION, echo(KEY))
                     .at(get("/bitmap/{key}/bitpos").compatible()),
-            mapping(
-                            "bitmap.bitop",
-                            "BITOP",
-                            FieldType.WORD.named("operation", "The operation.").oneOf("and", "or", "xor", "not"),
-                            DESTINATION,
-                            FieldType.KEYS.named("source_keys", "The keys to combine."))
+            mapping("bitmap.bitop", "BITOP", OPERATION, DESTINATION, SOURCE_KEYS)
                     .answers(LENGTH, echo(DESTINATION))
                     .at(post("/bitmap/{destination}/bitop").compatible()),
-            mapping(
-                            "bitmap.bitfield",
-                            "BITFIELD",
-                            KEY,
-                            FieldType.OPERATIONS.named(
-                                    "operations",
-                                    "Each has operation (get, set, incrby), offset, width, and perhaps signed, value,"
-                                            + " increment and overflow (wrap, sat, fail)."))
-                    .answers(
-                            RespReplyConversion.VALUES.named(
-                                    "results", "The result of each operation; null after an overflow with fail."),
-                            echo(KEY))
+            mapping("bitmap.bitfield", "BITFIELD", KEY, OPERATIONS)
+                    .answers(RESULTS, echo(KEY))
                     .at(post("/bitmap/{key}/bitfield").compatible()));
 
     private BitmapMappings() {}

@@ -1,7 +1,12 @@
 package io.synap.protocol.table;
 
+import static io.synap.protocol.table.RespCommandMapping.option;
+import static io.synap.protocol.table.RespCommandMapping.word;
+
 import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
 
 /** The arguments and results that several types of collections share. Immutable. */
 final class CommonCollectionFields {
@@ -25,6 +30,9 @@ final class CommonCollectionFields {
     static final Argument NX = FieldType.FLAG.named("nx", "Only those that are absent.");
     static final Argument XX = FieldType.FLAG.named("xx", "Only those that exist.");
     static final Argument CH = FieldType.FLAG.named("ch", "Also count those that were changed.");
+
+    static final List<Part> SCAN_OPTIONS =
+            List.of(CURSOR.orElse("0"), option("MATCH", PATTERN), word("COUNT"), LIMIT.orElse("100"));
 
     static final Result SUCCESS = RespReplyConversion.TRUE.named("success", "Whether it was done.");
     static final Result ADDED = RespReplyConversion.INTEGER.named("added", "How many were added.");

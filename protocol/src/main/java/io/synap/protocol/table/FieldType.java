@@ -53,4 +53,9 @@ public enum FieldType {
     Argument named(String name, String description) {
         return new Argument(Field.field(name, json, description), this, List.of(name), "");
     }
+
+    /** A {@link #WORD}. */
+    static Argument choice(String name, String description, String... words) {
+        return new Argument(Field.string(name, description).oneOf(words), WORD, List.of(name), "");
+    }
 }

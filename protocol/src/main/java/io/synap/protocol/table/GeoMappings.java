@@ -22,10 +22,12 @@ import static io.synap.protocol.table.CommonCollectionFields.XX;
 import static io.synap.protocol.table.RespCommandMapping.echo;
 import static io.synap.protocol.table.RespCommandMapping.ifGiven;
 import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.option;
 import static io.synap.protocol.table.RespCommandMapping.word;
 
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
@@ -43,109 +45,69 @@ final class GeoMappings {
 
     private static final Argument MEMBER1 = FieldType.VALUE.named("member1", "The member.");
     private static final Argument MEMBER2 = FieldType.VALUE.named("member2", "The member.");
-    private static final Argument UNIT = FieldType.WORD
-            .named("unit", "The unit of lengths; m if it is absent.")
-            .oneOf("m", "km", "mi", "ft");
+    private static final Argument UNIT =
+            FieldType.choice("unit", "The unit of lengths; m if it is absent.", "m", "km", "mi", "ft");
     private static final Argument RADIUS = FieldType.NUMBER.named("radius", "The radius.");
-    private static final Argument SORT =
-            FieldType.WORD.named("sort", "The order by distance.").oneOf("asc", "desc");
+    private static final Argument SORT = FieldType.choice("sort", "The order by distance.", "asc", "desc");
 
-    private static final Result RESULTS = RespReplyConversion.PLACES
-            .named("results", "The members that were found.")
-            .as(arrayOf(GEO_PLACE));
+    private static final Result RESULTS =
+            RespReplyConversion.PLACES.named("results", arrayOf(GEO_PLACE), "The members that were found.");
+    private static final Argument LOCATIONS =
+            FieldType.LOCATIONS.named("locations", "Objects with member, lon and lat.");
+    private static final Result COORDINATES = RespReplyConversion.POINTS.named(
+            "coordinates", "For each member an object with lon and lat; null if it is absent.");
+    private static final Result GEOHASHES =
+            RespReplyConversion.VALUES.named("geohashes", "The geohash of each member; null if it is absent.");
+    private static final Result DISTANCE = RespReplyConversion.NUMBER.named(
+            "distance", anyOf(NUMBER, NULL), "The distance, in the unit of the request; null if a member is absent.");
+    private static final Argument CENTER_LON = FieldType.NUMBER.named("center_lon", "The longitude in degrees.");
+    private static final Argument CENTER_LAT = FieldType.NUMBER.named("center_lat", "The latitude in degrees.");
+    private static final Argument FROM_LONLAT =
+            FieldType.NUMBERS.named("from_lonlat", "The longitude and the latitude of the centre.");
+    private static final Argument BY_RADIUS =
+            FieldType.NUMBERS.named("by_radius", "The radius and its unit, such as [5,\"km\"].");
+    private static final Argument BY_BOX = FieldType.NUMBERS.named("by_box", "The width, the height and their unit.");
+    private static final List<Part> SEARCH_OPTIONS =
+            List.of(ifGiven(SORT), option("COUNT", COUNT), word("WITHDIST"), word("WITHHASH"), word("WITHCOORD"));
 
     static final List<RespCommandMapping> ALL = List.of(
-            mapping(
-                            "geospatial.geoadd",
-                            "GEOADD",
-                            KEY,
-                            NX,
-                            XX,
-                            CH,
-                            FieldType.LOCATIONS.named("locations", "Objects with member, lon and lat."))
+            mapping("geospatial.geoadd", "GEOADD", KEY, NX, XX, CH, LOCATIONS)
                     .answers(ADDED, echo(KEY))
                     .at(post("/api/v1/geo/{key}/members"))
                     .at(post("/geospatial/{key}/geoadd").compatible()),
             mapping("geospatial.geopos", "GEOPOS", KEY, MEMBERS)
-                    .answers(
-                            RespReplyConversion.POINTS.named(
-                                    "coordinates", "For each member an object with lon and lat; null if it is absent."),
-                            echo(KEY))
+                    .answers(COORDINATES, echo(KEY))
                     .at(post("/geospatial/{key}/geopos").compatible()),
             mapping("geospatial.geohash", "GEOHASH", KEY, MEMBERS)
-                    .answers(
-                            RespReplyConversion.VALUES.named(
-                                    "geohashes", "The geohash of each member; null if it is absent."),
-                            echo(KEY))
+                    .answers(GEOHASHES, echo(KEY))
                     .at(post("/geospatial/{key}/geohash").compatible()),
             mapping("geospatial.geodist", "GEODIST", KEY, MEMBER1, MEMBER2, UNIT.orElse("m"))
-                    .answers(
-                            RespReplyConversion.NUMBER
-                                    .named(
-                                            "distance",
-                                            "The distance, in the unit of the request; null if a member is absent.")
-                                    .as(anyOf(NUMBER, NULL)),
-                            echo(KEY),
-                            echo(MEMBER1),
-                            echo(MEMBER2),
-                            echo(UNIT))
+                    .answers(DISTANCE, echo(KEY), echo(MEMBER1), echo(MEMBER2), echo(UNIT))
                     .at(get("/geospatial/{key}/geodist/{member1}/{member2}").compatible()),
             mapping(
                             "geospatial.georadius",
                             "GEORADIUS_RO",
                             KEY,
-                            FieldType.NUMBER
-                                    .named("center_lon", "The longitude in degrees.")
-                                    .alias("lon"),
-                            FieldType.NUMBER
-                                    .named("center_lat", "The latitude in degrees.")
-                                    .alias("lat"),
+                            CENTER_LON.alias("lon"),
+                            CENTER_LAT.alias("lat"),
                             RADIUS,
-                            UNIT.orElse("m"),
-                            ifGiven(SORT),
-                            ifGiven(word("COUNT"), COUNT),
-                            word("WITHDIST"),
-                            word("WITHHASH"),
-                            word("WITHCOORD"))
+                            UNIT.orElse("m"))
+                    .and(SEARCH_OPTIONS)
                     .answers(RESULTS, echo(KEY))
                     .at(get("/geospatial/{key}/georadius").compatible()),
-            mapping(
-                            "geospatial.georadiusbymember",
-                            "GEORADIUSBYMEMBER_RO",
-                            KEY,
-                            MEMBER,
-                            RADIUS,
-                            UNIT.orElse("m"),
-                            ifGiven(SORT),
-                            ifGiven(word("COUNT"), COUNT),
-                            word("WITHDIST"),
-                            word("WITHHASH"),
-                            word("WITHCOORD"))
+            mapping("geospatial.georadiusbymember", "GEORADIUSBYMEMBER_RO", KEY, MEMBER, RADIUS, UNIT.orElse("m"))
+                    .and(SEARCH_OPTIONS)
                     .answers(RESULTS, echo(KEY))
                     .at(get("/geospatial/{key}/georadiusbymember/{member}").compatible()),
             mapping(
                             "geospatial.geosearch",
                             "GEOSEARCH",
                             KEY,
-                            ifGiven(
-                                    word("FROMMEMBER"),
-                                    FieldType.VALUE.named("from_member", "The member at the centre.")),
-                            ifGiven(
-                                    word("FROMLONLAT"),
-                                    FieldType.NUMBERS.named(
-                                            "from_lonlat", "The longitude and the latitude of the centre.")),
-                            ifGiven(
-                                    word("BYRADIUS"),
-                                    FieldType.NUMBERS.named(
-                                            "by_radius", "The radius and its unit, such as [5,\"km\"].")),
-                            ifGiven(
-                                    word("BYBOX"),
-                                    FieldType.NUMBERS.named("by_box", "The width, the height and their unit.")),
-                            ifGiven(SORT),
-                            ifGiven(word("COUNT"), COUNT),
-                            word("WITHDIST"),
-                            word("WITHHASH"),
-                            word("WITHCOORD"))
+                            option("FROMMEMBER", FieldType.VALUE.named("from_member", "The member at the centre.")),
+                            option("FROMLONLAT", FROM_LONLAT),
+                            option("BYRADIUS", BY_RADIUS),
+                            option("BYBOX", BY_BOX))
+                    .and(SEARCH_OPTIONS)
                     .answers(RESULTS, echo(KEY))
                     .at(post("/api/v1/geo/{key}/search"))
                     .at(post("/geospatial/{key}/geosearch").compatible()));

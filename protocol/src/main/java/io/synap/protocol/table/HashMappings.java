@@ -11,15 +11,13 @@ import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 import static io.synap.protocol.table.CommonCollectionFields.ADDED;
 import static io.synap.protocol.table.CommonCollectionFields.COUNT;
-import static io.synap.protocol.table.CommonCollectionFields.CURSOR;
 import static io.synap.protocol.table.CommonCollectionFields.FOUND;
 import static io.synap.protocol.table.CommonCollectionFields.GETALL_COUNT;
 import static io.synap.protocol.table.CommonCollectionFields.INCREMENT;
 import static io.synap.protocol.table.CommonCollectionFields.KEY;
 import static io.synap.protocol.table.CommonCollectionFields.LENGTH;
-import static io.synap.protocol.table.CommonCollectionFields.LIMIT;
 import static io.synap.protocol.table.CommonCollectionFields.METADATA;
-import static io.synap.protocol.table.CommonCollectionFields.PATTERN;
+import static io.synap.protocol.table.CommonCollectionFields.SCAN_OPTIONS;
 import static io.synap.protocol.table.CommonCollectionFields.SUCCESS;
 import static io.synap.protocol.table.CommonCollectionFields.VALUE;
 import static io.synap.protocol.table.CommonCollectionFields.VALUES_RESULT;
@@ -33,6 +31,7 @@ import static io.synap.protocol.table.RespCommandMapping.word;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
 import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
@@ -53,18 +52,26 @@ final class HashMappings {
     private static final Result CREATED = RespReplyConversion.FLAG.named("created", "Whether it did not exist before.");
     private static final Result BARE_LIST =
             RespReplyConversion.VALUES.named("", "One element for each field; null for one that is absent.");
-    private static final Result DATA = RespReplyConversion.PAIRS
-            .named("data", "The fields with their values.")
-            .as(arrayOf(HASH_ENTRY));
-    private static final Result RESULTS = RespReplyConversion.VALUES
-            .named(
-                    "results",
-                    "For each field: 1 if it was done, 0 if a condition has prevented it, 2 if it was removed, -2 if"
-                            + " it is absent.")
-            .as(arrayOf(INTEGER));
-    private static final Result FIELD_TTLS = RespReplyConversion.VALUES
-            .named("results", "For each field its time to live: -1 if it has none, -2 if it is absent.")
-            .as(arrayOf(INTEGER));
+    private static final Result DATA =
+            RespReplyConversion.PAIRS.named("data", arrayOf(HASH_ENTRY), "The fields with their values.");
+    private static final Result RESULTS = RespReplyConversion.VALUES.named(
+            "results",
+            arrayOf(INTEGER),
+            "For each field: 1 if it was done, 0 if a condition has prevented it, 2 if it was removed, -2 if it is"
+                    + " absent.");
+    private static final Result FIELD_TTLS = RespReplyConversion.VALUES.named(
+            "results", arrayOf(INTEGER), "For each field its time to live: -1 if it has none, -2 if it is absent.");
+    private static final Argument ENTRIES =
+            FieldType.PAIRS.named("fields", "The values by their fields, or a list of objects with field and value.");
+    private static final Argument INTEGER_INCREMENT =
+            FieldType.INTEGER.named("increment", "The number to add; 1 if it is absent.");
+    private static final Argument TTL = FieldType.INTEGER.named("ttl", "The time to live of the fields, in seconds.");
+    private static final Argument TTL_MS =
+            FieldType.INTEGER.named("ttl_ms", "The time to live of the fields, in milliseconds.");
+    private static final Argument EXPIRE_AT =
+            FieldType.INTEGER.named("expire_at", "The time of expiry, in seconds since 1970.");
+    private static final Argument EXPIRE_AT_MS = FieldType.INTEGER.named("expire_at_ms", "The time of expiry.");
+    private static final List<Part> EXPIRY_OPTIONS = List.of(NX, XX, GT, LT, word("FIELDS"), lengthOf(FIELDS), FIELDS);
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("hash.set", "HSET", KEY, FIELD, VALUE)
@@ -74,12 +81,7 @@ final class HashMappings {
             mapping("hash.setnx", "HSETNX", KEY, FIELD, VALUE)
                     .answers(CREATED, echo(KEY), echo(FIELD))
                     .at(post("/hash/{key}/setnx").compatible()),
-            mapping(
-                            "hash.mset",
-                            "HSET",
-                            KEY,
-                            FieldType.PAIRS.named(
-                                    "fields", "The values by their fields, or a list of objects with field and value."))
+            mapping("hash.mset", "HSET", KEY, ENTRIES)
                     .answers(ADDED, SUCCESS, echo(KEY))
                     .at(patch("/api/v1/hashes/{key}"))
                     .at(post("/hash/{key}/mset").compatible()),
@@ -116,14 +118,7 @@ final class HashMappings {
                     .answers(RespReplyConversion.INTEGER.named("deleted", "How many were removed."), echo(KEY))
                     .at(delete("/api/v1/hashes/{key}/fields/{field}"))
                     .at(delete("/hash/{key}/del").compatible().body(Route.Body.JSON)),
-            mapping(
-                            "hash.incrby",
-                            "HINCRBY",
-                            KEY,
-                            FIELD,
-                            FieldType.INTEGER
-                                    .named("increment", "The number to add; 1 if it is absent.")
-                                    .orElse("1"))
+            mapping("hash.incrby", "HINCRBY", KEY, FIELD, INTEGER_INCREMENT.orElse("1"))
                     .answers(RespReplyConversion.SUM.named("value", "The sum."))
                     .at(post("/api/v1/hashes/{key}/fields/{field}/incr"))
                     .at(post("/hash/{key}/incrby").compatible()),
@@ -133,75 +128,26 @@ final class HashMappings {
                     .at(post("/hash/{key}/incrbyfloat").compatible()),
             mapping("hash.randfield", "HRANDFIELD", KEY, COUNT.orElse("1"), word("WITHVALUES"))
                     .answers(DATA),
-            mapping(
-                            "hash.scan",
-                            "HSCAN",
-                            KEY,
-                            CURSOR.orElse("0"),
-                            ifGiven(word("MATCH"), PATTERN),
-                            word("COUNT"),
-                            LIMIT.orElse("100"))
+            mapping("hash.scan", "HSCAN", KEY)
+                    .and(SCAN_OPTIONS)
                     .answers(DATA.from(1), METADATA.from(0))
                     .at(get("/api/v1/hashes/{key}/fields")),
-            mapping(
-                            "hash.expire",
-                            "HEXPIRE",
-                            KEY,
-                            FieldType.INTEGER.named("ttl", "The time to live of the fields, in seconds."),
-                            NX,
-                            XX,
-                            GT,
-                            LT,
-                            word("FIELDS"),
-                            lengthOf(FIELDS),
-                            FIELDS)
-                    .answers(RESULTS),
-            mapping(
-                            "hash.pexpire",
-                            "HPEXPIRE",
-                            KEY,
-                            FieldType.INTEGER.named("ttl_ms", "The time to live of the fields, in milliseconds."),
-                            NX,
-                            XX,
-                            GT,
-                            LT,
-                            word("FIELDS"),
-                            lengthOf(FIELDS),
-                            FIELDS)
+            mapping("hash.expire", "HEXPIRE", KEY, TTL).and(EXPIRY_OPTIONS).answers(RESULTS),
+            mapping("hash.pexpire", "HPEXPIRE", KEY, TTL_MS)
+                    .and(EXPIRY_OPTIONS)
                     .answers(RESULTS)
                     .at(post("/api/v1/hashes/{key}/expire")),
-            mapping(
-                            "hash.expireat",
-                            "HEXPIREAT",
-                            KEY,
-                            FieldType.INTEGER.named("expire_at", "The time of expiry, in seconds since 1970."),
-                            NX,
-                            XX,
-                            GT,
-                            LT,
-                            word("FIELDS"),
-                            lengthOf(FIELDS),
-                            FIELDS)
+            mapping("hash.expireat", "HEXPIREAT", KEY, EXPIRE_AT)
+                    .and(EXPIRY_OPTIONS)
                     .answers(RESULTS),
-            mapping(
-                            "hash.pexpireat",
-                            "HPEXPIREAT",
-                            KEY,
-                            FieldType.INTEGER.named("expire_at_ms", "The time of expiry."),
-                            NX,
-                            XX,
-                            GT,
-                            LT,
-                            word("FIELDS"),
-                            lengthOf(FIELDS),
-                            FIELDS)
+            mapping("hash.pexpireat", "HPEXPIREAT", KEY, EXPIRE_AT_MS)
+                    .and(EXPIRY_OPTIONS)
                     .answers(RESULTS),
             mapping("hash.persist", "HPERSIST", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
-                    .answers(RespReplyConversion.VALUES
-                            .named(
-                                    "results",
-                                    "For each field: 1 if it was done, -1 if it had no deadline, -2 if it is absent.")
-                            .as(arrayOf(INTEGER))),
+                    .answers(RespReplyConversion.VALUES.named(
+                            "results",
+                            arrayOf(INTEGER),
+                            "For each field: 1 if it was done, -1 if it had no deadline, -2 if it is absent.")),
             mapping("hash.ttl", "HTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
                     .answers(FIELD_TTLS),
             mapping("hash.pttl", "HPTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)

@@ -20,11 +20,11 @@ import static io.synap.protocol.table.CommonCollectionFields.VALUES_RESULT;
 import static io.synap.protocol.table.CommonCollectionFields.VALUE_RESULT;
 import static io.synap.protocol.table.RespCommandMapping.TIMEOUT;
 import static io.synap.protocol.table.RespCommandMapping.echo;
-import static io.synap.protocol.table.RespCommandMapping.ifGiven;
 import static io.synap.protocol.table.RespCommandMapping.mapping;
-import static io.synap.protocol.table.RespCommandMapping.word;
+import static io.synap.protocol.table.RespCommandMapping.option;
 
 import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
 /** The named commands on lists. Immutable. */
@@ -32,12 +32,19 @@ final class ListMappings {
     private static final Argument VALUES = FieldType.VALUES.named("values", "The values.");
     private static final Argument INDEX =
             FieldType.INTEGER.named("index", "The position; a negative number counts from the end.");
-    private static final Argument FROM = FieldType.WORD
-            .named("from", "The end of the source; left if it is absent.")
-            .oneOf("left", "right");
-    private static final Argument TO = FieldType.WORD
-            .named("to", "The end of the destination; right if it is absent.")
-            .oneOf("left", "right");
+    private static final Argument FROM =
+            FieldType.choice("from", "The end of the source; left if it is absent.", "left", "right");
+    private static final Argument TO =
+            FieldType.choice("to", "The end of the destination; right if it is absent.", "left", "right");
+    private static final Argument REMOVAL_COUNT = FieldType.INTEGER.named(
+            "count", "How many to remove: from the start if positive, from the end if negative, all if 0.");
+    private static final Argument SIDE = FieldType.choice("position", "The side of the pivot.", "before", "after");
+    private static final Argument PIVOT =
+            FieldType.VALUE.named("pivot", "The element beside which the value is inserted.");
+    private static final Argument RANK =
+            FieldType.INTEGER.named("rank", "Which match to return; a negative number counts from the end.");
+    private static final Result POSITION =
+            RespReplyConversion.POSITION.named("position", "The position, from 0; null if there is no match.");
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("list.lpush", "LPUSH", KEY, VALUES)
@@ -86,47 +93,17 @@ final class ListMappings {
                     .answers(SUCCESS, echo(KEY))
                     .at(post("/api/v1/lists/{key}/trim"))
                     .at(post("/list/{key}/trim").compatible()),
-            mapping(
-                            "list.rem",
-                            "LREM",
-                            KEY,
-                            FieldType.INTEGER
-                                    .named(
-                                            "count",
-                                            "How many to remove: from the start if positive, from the end if negative,"
-                                                    + " all if 0.")
-                                    .orElse("0"),
-                            VALUE)
+            mapping("list.rem", "LREM", KEY, REMOVAL_COUNT.orElse("0"), VALUE)
                     .alias("list.lrem")
                     .answers(REMOVED, echo(KEY))
                     .at(post("/list/{key}/rem").compatible()),
-            mapping(
-                            "list.insert",
-                            "LINSERT",
-                            KEY,
-                            FieldType.WORD
-                                    .named("position", "The side of the pivot.")
-                                    .oneOf("before", "after")
-                                    .alias("before"),
-                            FieldType.VALUE.named("pivot", "The element beside which the value is inserted."),
-                            VALUE)
+            mapping("list.insert", "LINSERT", KEY, SIDE.alias("before"), PIVOT, VALUE)
                     .alias("list.linsert")
                     .answers(LENGTH, echo(KEY))
                     .at(post("/list/{key}/insert").compatible()),
-            mapping(
-                            "list.pos",
-                            "LPOS",
-                            KEY,
-                            VALUE.alias("element"),
-                            ifGiven(
-                                    word("RANK"),
-                                    FieldType.INTEGER.named(
-                                            "rank", "Which match to return; a negative number counts from the end.")))
+            mapping("list.pos", "LPOS", KEY, VALUE.alias("element"), option("RANK", RANK))
                     .alias("list.lpos")
-                    .answers(
-                            RespReplyConversion.POSITION.named(
-                                    "position", "The position, from 0; null if there is no match."),
-                            echo(KEY)),
+                    .answers(POSITION, echo(KEY)),
             mapping("list.rpoplpush", "RPOPLPUSH", SOURCE, DESTINATION)
                     .answers(VALUE_RESULT, echo(SOURCE), echo(DESTINATION))
                     .at(post("/list/{source}/rpoplpush/{destination}").compatible()),

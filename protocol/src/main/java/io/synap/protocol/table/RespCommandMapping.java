@@ -46,10 +46,6 @@ public record RespCommandMapping(
             return new Argument(field.optional(), type, names, value);
         }
 
-        Argument oneOf(String... words) {
-            return new Argument(field.oneOf(words), type, names, otherwise);
-        }
-
         Argument alias(String other) {
             return new Argument(field, type, List.of(name(), other), otherwise);
         }
@@ -64,7 +60,7 @@ public record RespCommandMapping(
 
         /** What a {@link FieldType#WORD} can be. */
         public List<String> words() {
-            return field.type() instanceof JsonType.Choice choice ? choice.values() : List.of();
+            return field.choices();
         }
 
         /** The field, and those that can stand beside it or in its place. */
@@ -95,9 +91,6 @@ public record RespCommandMapping(
      * @param element the index of the reply's element that it shows; -1 for the whole reply
      */
     public record Result(Field field, RespReplyConversion form, int element) {
-        Result as(JsonType type) {
-            return new Result(field.as(type), form, element);
-        }
 
         Result from(int index) {
             return new Result(field, form, index);
@@ -150,6 +143,11 @@ public record RespCommandMapping(
                 .toList());
     }
 
+    /** A keyword with its value, if that is given. */
+    static Part option(String keyword, Argument value) {
+        return ifGiven(word(keyword), value);
+    }
+
     /** Repeats an argument in the result. */
     static Result echo(Argument argument) {
         return argument.type() == FieldType.KEY
@@ -160,6 +158,13 @@ public record RespCommandMapping(
 
     RespCommandMapping alias(String other) {
         return new RespCommandMapping(plus(names, other), steps, results, endpoints);
+    }
+
+    /** Appends arguments to its only command. */
+    RespCommandMapping and(List<Part> more) {
+        List<Part> step =
+                Stream.concat(steps.getFirst().stream(), more.stream()).toList();
+        return new RespCommandMapping(names, List.of(step), results, endpoints);
     }
 
     /** A further command, executed atomically with the first. */

@@ -62,6 +62,11 @@ public enum RespReplyConversion {
     }
 
     Result named(String name, String description) {
-        return new Result(Field.field(name, json, description), this, -1);
+        return named(name, json, description);
+    }
+
+    /** @param type more precise than that of the conversion */
+    Result named(String name, JsonType type, String description) {
+        return new Result(Field.field(name, type, description), this, -1);
     }
 }

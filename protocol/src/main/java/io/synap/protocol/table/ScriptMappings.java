@@ -21,6 +21,9 @@ final class ScriptMappings {
 
     private static final Result RESULT = RespReplyConversion.VALUE.named("result", "What the script has returned.");
     private static final Result SHA1_RESULT = RespReplyConversion.DIGEST.named("sha1", "The SHA-1 of the script.");
+    private static final Argument HASHES = FieldType.VALUES.named("hashes", "The SHA-1 of each script.");
+    private static final Result EXISTS =
+            RespReplyConversion.FLAGS.named("exists", "Whether the server knows each script.");
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("script.eval", "EVAL", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
@@ -34,17 +37,11 @@ final class ScriptMappings {
             mapping("script.eval_ro", "EVAL_RO", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
                     .answers(RESULT, SHA1_RESULT),
             mapping("script.load", "SCRIPT", word("LOAD"), SCRIPT)
-                    .answers(RespReplyConversion.VALUE
-                            .named("sha1", "The SHA-1 of the script.")
-                            .as(STRING))
+                    .answers(RespReplyConversion.VALUE.named("sha1", STRING, "The SHA-1 of the script."))
                     .at(post("/api/v1/scripts"))
                     .at(post("/script/load").compatible()),
-            mapping(
-                            "script.exists",
-                            "SCRIPT",
-                            word("EXISTS"),
-                            FieldType.VALUES.named("hashes", "The SHA-1 of each script."))
-                    .answers(RespReplyConversion.FLAGS.named("exists", "Whether the server knows each script."))
+            mapping("script.exists", "SCRIPT", word("EXISTS"), HASHES)
+                    .answers(EXISTS)
                     .at(post("/script/exists").compatible()));
 
     private ScriptMappings() {}

@@ -5,22 +5,18 @@ import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.table.CommonCollectionFields.ADDED;
 import static io.synap.protocol.table.CommonCollectionFields.COUNT;
 import static io.synap.protocol.table.CommonCollectionFields.COUNT_RESULT;
-import static io.synap.protocol.table.CommonCollectionFields.CURSOR;
 import static io.synap.protocol.table.CommonCollectionFields.DESTINATION;
 import static io.synap.protocol.table.CommonCollectionFields.KEY;
 import static io.synap.protocol.table.CommonCollectionFields.KEYS;
-import static io.synap.protocol.table.CommonCollectionFields.LIMIT;
 import static io.synap.protocol.table.CommonCollectionFields.MEMBER;
 import static io.synap.protocol.table.CommonCollectionFields.MEMBERS;
 import static io.synap.protocol.table.CommonCollectionFields.MEMBERS_RESULT;
 import static io.synap.protocol.table.CommonCollectionFields.METADATA;
-import static io.synap.protocol.table.CommonCollectionFields.PATTERN;
 import static io.synap.protocol.table.CommonCollectionFields.REMOVED;
+import static io.synap.protocol.table.CommonCollectionFields.SCAN_OPTIONS;
 import static io.synap.protocol.table.CommonCollectionFields.SOURCE;
 import static io.synap.protocol.table.RespCommandMapping.echo;
-import static io.synap.protocol.table.RespCommandMapping.ifGiven;
 import static io.synap.protocol.table.RespCommandMapping.mapping;
-import static io.synap.protocol.table.RespCommandMapping.word;
 
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
@@ -29,6 +25,11 @@ import java.util.List;
 final class SetMappings {
     private static final Result CARDINALITY =
             RespReplyConversion.INTEGER.named("cardinality", "The number of members.");
+    private static final Result IS_MEMBER =
+            RespReplyConversion.FLAG.named("is_member", "Whether the set has the member.");
+    private static final Result RESULTS =
+            RespReplyConversion.FLAGS.named("results", "Whether the set has each member.");
+    private static final Result MOVED = RespReplyConversion.FLAG.named("moved", "Whether the source had the member.");
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("set.add", "SADD", KEY, MEMBERS)
@@ -40,11 +41,10 @@ final class SetMappings {
                     .at(post("/api/v1/sets/{key}/remove"))
                     .at(post("/set/{key}/rem").compatible()),
             mapping("set.ismember", "SISMEMBER", KEY, MEMBER)
-                    .answers(RespReplyConversion.FLAG.named("is_member", "Whether the set has the member."), echo(KEY))
+                    .answers(IS_MEMBER, echo(KEY))
                     .at(get("/api/v1/sets/{key}/members/{member}"))
                     .at(post("/set/{key}/ismember").compatible()),
-            mapping("set.mismember", "SMISMEMBER", KEY, MEMBERS)
-                    .answers(RespReplyConversion.FLAGS.named("results", "Whether the set has each member.")),
+            mapping("set.mismember", "SMISMEMBER", KEY, MEMBERS).answers(RESULTS),
             mapping("set.members", "SMEMBERS", KEY)
                     .answers(MEMBERS_RESULT, echo(KEY))
                     .at(get("/api/v1/sets/{key}"))
@@ -64,19 +64,10 @@ final class SetMappings {
                     .answers(MEMBERS_RESULT, echo(KEY))
                     .at(get("/set/{key}/randmember").compatible()),
             mapping("set.move", "SMOVE", SOURCE, DESTINATION, MEMBER)
-                    .answers(
-                            RespReplyConversion.FLAG.named("moved", "Whether the source had the member."),
-                            echo(SOURCE),
-                            echo(DESTINATION))
+                    .answers(MOVED, echo(SOURCE), echo(DESTINATION))
                     .at(post("/set/{source}/move/{destination}").compatible()),
-            mapping(
-                            "set.scan",
-                            "SSCAN",
-                            KEY,
-                            CURSOR.orElse("0"),
-                            ifGiven(word("MATCH"), PATTERN),
-                            word("COUNT"),
-                            LIMIT.orElse("100"))
+            mapping("set.scan", "SSCAN", KEY)
+                    .and(SCAN_OPTIONS)
                     .answers(
                             RespReplyConversion.VALUES
                                     .named("data", "The members.")

@@ -9,7 +9,6 @@ import static io.synap.protocol.table.CommonCollectionFields.ADDED;
 import static io.synap.protocol.table.CommonCollectionFields.CH;
 import static io.synap.protocol.table.CommonCollectionFields.COUNT;
 import static io.synap.protocol.table.CommonCollectionFields.COUNT_RESULT;
-import static io.synap.protocol.table.CommonCollectionFields.CURSOR;
 import static io.synap.protocol.table.CommonCollectionFields.DESTINATION;
 import static io.synap.protocol.table.CommonCollectionFields.FOUND;
 import static io.synap.protocol.table.CommonCollectionFields.GETALL_COUNT;
@@ -17,14 +16,13 @@ import static io.synap.protocol.table.CommonCollectionFields.INCREMENT;
 import static io.synap.protocol.table.CommonCollectionFields.KEY;
 import static io.synap.protocol.table.CommonCollectionFields.KEYS;
 import static io.synap.protocol.table.CommonCollectionFields.KEY_RESULT;
-import static io.synap.protocol.table.CommonCollectionFields.LIMIT;
 import static io.synap.protocol.table.CommonCollectionFields.MEMBER;
 import static io.synap.protocol.table.CommonCollectionFields.MEMBERS;
 import static io.synap.protocol.table.CommonCollectionFields.MEMBERS_RESULT;
 import static io.synap.protocol.table.CommonCollectionFields.METADATA;
 import static io.synap.protocol.table.CommonCollectionFields.NX;
-import static io.synap.protocol.table.CommonCollectionFields.PATTERN;
 import static io.synap.protocol.table.CommonCollectionFields.REMOVED;
+import static io.synap.protocol.table.CommonCollectionFields.SCAN_OPTIONS;
 import static io.synap.protocol.table.CommonCollectionFields.START;
 import static io.synap.protocol.table.CommonCollectionFields.STOP;
 import static io.synap.protocol.table.CommonCollectionFields.XX;
@@ -33,10 +31,12 @@ import static io.synap.protocol.table.RespCommandMapping.echo;
 import static io.synap.protocol.table.RespCommandMapping.ifGiven;
 import static io.synap.protocol.table.RespCommandMapping.lengthOf;
 import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.option;
 import static io.synap.protocol.table.RespCommandMapping.word;
 
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
@@ -47,24 +47,37 @@ final class SortedSetMappings {
             any("member", "The member."),
             any("score", "The score: a number, \"inf\" or \"-inf\". It is null for a member that is absent."));
 
-    private static final Argument MIN =
-            FieldType.NUMBER.named("min", "The lowest score, such as 5, \"(5\" to exclude it, or \"-inf\".");
-    private static final Argument MAX =
-            FieldType.NUMBER.named("max", "The highest score, such as 5, \"(5\" to exclude it, or \"inf\".");
+    private static final Argument MIN = FieldType.NUMBER
+            .named("min", "The lowest score, such as 5, \"(5\" to exclude it, or \"-inf\".")
+            .orElse("-inf");
+    private static final Argument MAX = FieldType.NUMBER
+            .named("max", "The highest score, such as 5, \"(5\" to exclude it, or \"inf\".")
+            .orElse("inf");
     private static final Argument OFFSET = FieldType.INTEGER.named("offset", "How many to skip.");
     private static final Argument WEIGHTS = FieldType.NUMBERS.named("weights", "A factor for the scores of each key.");
-    private static final Argument AGGREGATE = FieldType.WORD
-            .named("aggregate", "How the scores of a member are combined; sum if it is absent.")
-            .oneOf("sum", "min", "max");
+    private static final Argument AGGREGATE = FieldType.choice(
+            "aggregate", "How the scores of a member are combined; sum if it is absent.", "sum", "min", "max");
 
     private static final Result SCORE = RespReplyConversion.NUMBER.named(
             "score", "The score: a number, \"inf\" or \"-inf\". It is null for a member that is absent.");
     private static final Result RANK =
             RespReplyConversion.POSITION.named("rank", "The position, from 0; null if the member is absent.");
-    private static final Result ZRANGE_MEMBERS = RespReplyConversion.SCORED
-            .named("members", "The members with their scores.")
-            .as(arrayOf(SCORED_MEMBER));
+    private static final Result ZRANGE_MEMBERS =
+            RespReplyConversion.SCORED.named("members", arrayOf(SCORED_MEMBER), "The members with their scores.");
     private static final Result MEMBER_RESULT = RespReplyConversion.VALUE.named("member", "The member.");
+    private static final Argument NEW_SCORE =
+            FieldType.NUMBER.named("score", "The score: a number, \"inf\" or \"-inf\".");
+    private static final Argument SCORED_MEMBERS =
+            FieldType.SCORED.named("members", "Objects with member and score, or only members if scores is given.");
+    private static final Argument LEX_MIN = FieldType.VALUE.named(
+            "min", "The first member: \"[a\" includes it, \"(a\" excludes it, and \"-\" is the start.");
+    private static final Argument LEX_MAX =
+            FieldType.VALUE.named("max", "The last member, in the same form; \"+\" is the end.");
+    private static final Result DATA =
+            RespReplyConversion.SCORED.named("data", arrayOf(SCORED_MEMBER), "The members with their scores.");
+    private static final Part PAGE = ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1"));
+    private static final List<Part> WEIGHTED_KEYS =
+            List.of(lengthOf(KEYS), KEYS, option("WEIGHTS", WEIGHTS), option("AGGREGATE", AGGREGATE));
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping(
@@ -76,11 +89,8 @@ final class SortedSetMappings {
                             FieldType.FLAG.named("gt", "Change a score only if it becomes higher."),
                             FieldType.FLAG.named("lt", "Change a score only if it becomes lower."),
                             CH,
-                            ifGiven(
-                                    FieldType.NUMBER.named("score", "The score: a number, \"inf\" or \"-inf\"."),
-                                    MEMBER),
-                            ifGiven(FieldType.SCORED.named(
-                                    "members", "Objects with member and score, or only members if scores is given.")))
+                            ifGiven(NEW_SCORE, MEMBER),
+                            ifGiven(SCORED_MEMBERS))
                     .answers(ADDED, echo(KEY))
                     .at(post("/api/v1/sorted-sets/{key}/members"))
                     .at(post("/sortedset/{key}/zadd").compatible()),
@@ -108,7 +118,7 @@ final class SortedSetMappings {
             mapping("sortedset.zrevrank", "ZREVRANK", KEY, MEMBER)
                     .answers(RANK, echo(KEY), echo(MEMBER))
                     .at(get("/sortedset/{key}/{member}/zrevrank").compatible()),
-            mapping("sortedset.zcount", "ZCOUNT", KEY, MIN.orElse("-inf"), MAX.orElse("inf"))
+            mapping("sortedset.zcount", "ZCOUNT", KEY, MIN, MAX)
                     .answers(COUNT_RESULT, echo(KEY))
                     .at(get("/sortedset/{key}/zcount").compatible()),
             mapping("sortedset.zrange", "ZRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
@@ -118,57 +128,17 @@ final class SortedSetMappings {
             mapping("sortedset.zrevrange", "ZREVRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
                     .answers(ZRANGE_MEMBERS, echo(KEY))
                     .at(get("/sortedset/{key}/zrevrange").compatible()),
-            mapping(
-                            "sortedset.zrangebyscore",
-                            "ZRANGEBYSCORE",
-                            KEY,
-                            MIN.orElse("-inf"),
-                            MAX.orElse("inf"),
-                            word("WITHSCORES"),
-                            ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1")))
+            mapping("sortedset.zrangebyscore", "ZRANGEBYSCORE", KEY, MIN, MAX, word("WITHSCORES"), PAGE)
                     .answers(ZRANGE_MEMBERS, echo(KEY))
                     .at(get("/api/v1/sorted-sets/{key}/members"))
                     .at(get("/sortedset/{key}/zrangebyscore").compatible()),
-            mapping(
-                            "sortedset.zrevrangebyscore",
-                            "ZREVRANGEBYSCORE",
-                            KEY,
-                            MAX.orElse("inf"),
-                            MIN.orElse("-inf"),
-                            word("WITHSCORES"),
-                            ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1")))
+            mapping("sortedset.zrevrangebyscore", "ZREVRANGEBYSCORE", KEY, MAX, MIN, word("WITHSCORES"), PAGE)
                     .answers(ZRANGE_MEMBERS, echo(KEY)),
-            mapping(
-                            "sortedset.zrangebylex",
-                            "ZRANGEBYLEX",
-                            KEY,
-                            FieldType.VALUE
-                                    .named(
-                                            "min",
-                                            "The first member: \"[a\" includes it, \"(a\" excludes it, and \"-\" is"
-                                                    + " the start.")
-                                    .orElse("-"),
-                            FieldType.VALUE
-                                    .named("max", "The last member, in the same form; \"+\" is the end.")
-                                    .orElse("+"),
-                            ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1")))
+            mapping("sortedset.zrangebylex", "ZRANGEBYLEX", KEY, LEX_MIN.orElse("-"), LEX_MAX.orElse("+"), PAGE)
                     .answers(MEMBERS_RESULT, echo(KEY)),
             mapping("sortedset.zrandmember", "ZRANDMEMBER", KEY, COUNT.orElse("1"), word("WITHSCORES"))
                     .answers(ZRANGE_MEMBERS, echo(KEY)),
-            mapping(
-                            "sortedset.zscan",
-                            "ZSCAN",
-                            KEY,
-                            CURSOR.orElse("0"),
-                            ifGiven(word("MATCH"), PATTERN),
-                            word("COUNT"),
-                            LIMIT.orElse("100"))
-                    .answers(
-                            RespReplyConversion.SCORED
-                                    .named("data", "The members with their scores.")
-                                    .as(arrayOf(SCORED_MEMBER))
-                                    .from(1),
-                            METADATA.from(0)),
+            mapping("sortedset.zscan", "ZSCAN", KEY).and(SCAN_OPTIONS).answers(DATA.from(1), METADATA.from(0)),
             mapping("sortedset.zpopmin", "ZPOPMIN", KEY, COUNT.orElse("1"))
                     .answers(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
                     .at(post("/api/v1/sorted-sets/{key}/popmin"))
@@ -183,27 +153,15 @@ final class SortedSetMappings {
             mapping("sortedset.zremrangebyrank", "ZREMRANGEBYRANK", KEY, START, STOP)
                     .answers(REMOVED, echo(KEY))
                     .at(post("/sortedset/{key}/zremrangebyrank").compatible()),
-            mapping("sortedset.zremrangebyscore", "ZREMRANGEBYSCORE", KEY, MIN.orElse("-inf"), MAX.orElse("inf"))
+            mapping("sortedset.zremrangebyscore", "ZREMRANGEBYSCORE", KEY, MIN, MAX)
                     .answers(REMOVED, echo(KEY))
                     .at(post("/sortedset/{key}/zremrangebyscore").compatible()),
-            mapping(
-                            "sortedset.zinterstore",
-                            "ZINTERSTORE",
-                            DESTINATION,
-                            lengthOf(KEYS),
-                            KEYS,
-                            ifGiven(word("WEIGHTS"), WEIGHTS),
-                            ifGiven(word("AGGREGATE"), AGGREGATE))
+            mapping("sortedset.zinterstore", "ZINTERSTORE", DESTINATION)
+                    .and(WEIGHTED_KEYS)
                     .answers(COUNT_RESULT, echo(DESTINATION))
                     .at(post("/sortedset/zinterstore").compatible()),
-            mapping(
-                            "sortedset.zunionstore",
-                            "ZUNIONSTORE",
-                            DESTINATION,
-                            lengthOf(KEYS),
-                            KEYS,
-                            ifGiven(word("WEIGHTS"), WEIGHTS),
-                            ifGiven(word("AGGREGATE"), AGGREGATE))
+            mapping("sortedset.zunionstore", "ZUNIONSTORE", DESTINATION)
+                    .and(WEIGHTED_KEYS)
                     .answers(COUNT_RESULT, echo(DESTINATION))
                     .at(post("/sortedset/zunionstore").compatible()),
             mapping("sortedset.zdiffstore", "ZDIFFSTORE", DESTINATION, lengthOf(KEYS), KEYS)

@@ -40,28 +40,6 @@ import io.synap.protocol.command.PermissionDomain;
 public final class ReplayDescriptors {
     public static final Field ID = string("id", "The id of the snapshot.");
     private static final Field REPLAY_METHOD = string("method", "The method of the request.");
-    private static final Field SERVICE =
-            string("service", "As in the record of the request.").orNull();
-    private static final Field REQUEST_ID =
-            string("request_id", "As in the record of the request.").orNull();
-    private static final Field CORRELATION_ID =
-            string("correlation_id", "As in the record of the request.").orNull();
-    private static final Field CAUSATION_ID =
-            string("causation_id", "As in the record of the request.").orNull();
-    private static final Field TRACE_ID =
-            string("trace_id", "As in the record of the request.").orNull();
-    private static final Field SPAN_ID =
-            string("span_id", "As in the record of the request.").orNull();
-    private static final Field PARENT_SPAN_ID =
-            string("parent_span_id", "As in the record of the request.").orNull();
-    private static final Field USER =
-            string("user", "As in the record of the request.").orNull();
-    private static final Field VERSION =
-            string("version", "As in the record of the request.").orNull();
-    private static final Field STAGE =
-            string("stage", "As in the record of the request.").orNull();
-    private static final Field IP =
-            string("ip", "As in the record of the request.").orNull();
     private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is cut.");
     public static final Field METHOD = string("method", "Such as POST or POST,PUT; empty for all.");
     public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
@@ -71,9 +49,9 @@ public final class ReplayDescriptors {
             .range(0, Integer.MAX_VALUE);
     public static final Field SAMPLE =
             number("sample", "The share of the matching requests that is kept, from 0 to 1. The default is 1.");
-    public static final Field QUERY = any("query", "Only snapshots with this value.");
-    public static final Field BODY = any("body", "Only snapshots with this value.");
-    public static final Field PATH = any("path", "Only snapshots with this value.");
+    public static final Field QUERY = filter("query");
+    public static final Field BODY = filter("body");
+    public static final Field PATH = filter("path");
     public static final Field ORDER_BY = string("order_by", "The field by which the snapshots are ordered.");
     public static final Field TARGET = string(
             "target",
@@ -89,6 +67,18 @@ public final class ReplayDescriptors {
     public static final Field IGNORE =
             array("ignore", STRING, "Up to 50 paths in JSON that are not compared, such as /items/*/updated_at.");
 
+    private static final FieldSchema REQUEST_CONTEXT = FieldSchema.of(
+            recorded("service"),
+            recorded("request_id"),
+            recorded("correlation_id"),
+            recorded("causation_id"),
+            recorded("trace_id"),
+            recorded("span_id"),
+            recorded("parent_span_id"),
+            recorded("user"),
+            recorded("version"),
+            recorded("stage"),
+            recorded("ip"));
     private static final FieldSchema SNAPSHOT_HEADER = FieldSchema.of(
             ID,
             PROJECT,
@@ -96,22 +86,8 @@ public final class ReplayDescriptors {
             REPLAY_METHOD,
             string("endpoint", "The template of its route."),
             RequestRecordDescriptors.REQUEST_OUTCOME);
-    private static final FieldSchema REQUEST_SNAPSHOT_TYPE = type(
-            "RequestSnapshot",
-            SNAPSHOT_HEADER,
-            SERVICE,
-            REQUEST_ID,
-            CORRELATION_ID,
-            CAUSATION_ID,
-            TRACE_ID,
-            SPAN_ID,
-            PARENT_SPAN_ID,
-            USER,
-            VERSION,
-            STAGE,
-            IP,
-            RequestRecordDescriptors.GEO,
-            TRUNCATED);
+    private static final FieldSchema REQUEST_SNAPSHOT_TYPE =
+            type("RequestSnapshot", SNAPSHOT_HEADER, REQUEST_CONTEXT, RequestRecordDescriptors.GEO, TRUNCATED);
     private static final FieldSchema RESPONSE_DIFFERENCE_TYPE = type(
             "ResponseDifference",
             string("path", "A JSON pointer."),
@@ -178,30 +154,30 @@ public final class ReplayDescriptors {
             .takes(
                     optional(
                             PROJECT,
-                            any("id", "Only snapshots with this value."),
-                            any("time_ms", "Only snapshots with this value."),
-                            any("duration_ms", "Only snapshots with this value."),
-                            any("truncated", "Only snapshots with this value."),
+                            filter("id"),
+                            filter("time_ms"),
+                            filter("duration_ms"),
+                            filter("truncated"),
                             QUERY,
                             BODY,
-                            any("response_body", "Only snapshots with this value."),
-                            any("status", "Only snapshots with this value."),
-                            any("request_bytes", "Only snapshots with this value."),
-                            any("response_bytes", "Only snapshots with this value."),
-                            any("method", "Only snapshots with this value."),
-                            any("endpoint", "Only snapshots with this value."),
+                            filter("response_body"),
+                            filter("status"),
+                            filter("request_bytes"),
+                            filter("response_bytes"),
+                            filter("method"),
+                            filter("endpoint"),
                             PATH,
-                            any("service", "Only snapshots with this value."),
-                            any("request_id", "Only snapshots with this value."),
-                            any("correlation_id", "Only snapshots with this value."),
-                            any("trace_id", "Only snapshots with this value."),
-                            any("user", "Only snapshots with this value."),
-                            any("version", "Only snapshots with this value."),
-                            any("stage", "Only snapshots with this value."),
-                            any("ip", "Only snapshots with this value."),
-                            any("country", "Only snapshots with this value."),
-                            any("region", "Only snapshots with this value."),
-                            any("city", "Only snapshots with this value."),
+                            filter("service"),
+                            filter("request_id"),
+                            filter("correlation_id"),
+                            filter("trace_id"),
+                            filter("user"),
+                            filter("version"),
+                            filter("stage"),
+                            filter("ip"),
+                            filter("country"),
+                            filter("region"),
+                            filter("city"),
                             ExtensionFields.SEARCH.about(
                                     "Only snapshots that contain all these words, also in their query and"
                                             + " their bodies."),
@@ -217,18 +193,7 @@ public final class ReplayDescriptors {
             .takes(ID)
             .answers(
                     SNAPSHOT_HEADER,
-                    optional(
-                            SERVICE,
-                            REQUEST_ID,
-                            CORRELATION_ID,
-                            CAUSATION_ID,
-                            TRACE_ID,
-                            SPAN_ID,
-                            PARENT_SPAN_ID,
-                            USER,
-                            VERSION,
-                            STAGE,
-                            IP),
+                    optional(REQUEST_CONTEXT),
                     RequestRecordDescriptors.GEO,
                     TRUNCATED,
                     string("query", "The query, without the question mark."),
@@ -284,4 +249,12 @@ public final class ReplayDescriptors {
             .at(put(PROJECT_PATH + "/replay"));
 
     private ReplayDescriptors() {}
+
+    private static Field recorded(String name) {
+        return string(name, "As in the record of the request.").orNull();
+    }
+
+    private static Field filter(String name) {
+        return any(name, "Only snapshots with this value.");
+    }
 }

@@ -37,22 +37,10 @@ public final class RequestMetricDescriptors {
                     "endpoint", "The template of the route; (other) for the endpoints beyond the limit.")
             .orNull();
     private static final Field TRAFFIC_COUNT = integer("trafficCount", "The number of requests.");
-    private static final Field ERROR_COUNT = integer("errorCount", "Requests with a status of 500 or more.");
-    private static final Field CLIENT_ERROR_COUNT =
-            integer("clientErrorCount", "Requests with a status from 400 to 499.");
-    private static final Field REQUEST_SIZE = integer("requestSize", "The bytes of all requests.");
-    private static final Field RESPONSE_SIZE = integer("responseSize", "The bytes of all responses.");
-    private static final Field ERROR_RATE =
-            number("errorRate", "The share of errorCount, from 0 to 1.").orNull();
     private static final Field P50LATENCY = number(
                     "p50Latency", "A percentile of the durations in milliseconds, within 1 %.")
             .orNull();
-    private static final Field P95LATENCY = number(
-                    "p95Latency", "A percentile of the durations in milliseconds, within 1 %.")
-            .orNull();
-    private static final Field P99LATENCY = number(
-                    "p99Latency", "A percentile of the durations in milliseconds, within 1 %.")
-            .orNull();
+    private static final Field P99LATENCY = P50LATENCY.named("p99Latency");
     private static final Field AVG_LATENCY =
             number("avgLatency", "The mean duration in milliseconds.").orNull();
     private static final Field MAX_LATENCY =
@@ -71,14 +59,6 @@ public final class RequestMetricDescriptors {
     private static final Field METRIC_END_DATE = string("endDate", "The end of the range that was read.");
     private static final Field METHOD = string("method", "The HTTP method; null for the endpoints beyond the limit.")
             .orNull();
-    private static final Field FOLDED = integer("folded", "Records that are counted in windows.");
-    private static final Field LATE = integer("late", "Records that were received after the grace time.");
-    private static final Field FUTURE =
-            integer("future", "Records whose time was more than a minute after their receipt.");
-    private static final Field LOST_BATCHES =
-            integer("lost_batches", "Batches of records that were removed before they were read, or that are damaged.");
-    private static final Field LAG_MS =
-            integer("lag_ms", "For how long the oldest record that is not folded has waited.");
     private static final Field METRIC_PROJECT =
             string("project", "Only this project; by default all that the caller may read.");
     public static final Field START_DATE =
@@ -87,24 +67,28 @@ public final class RequestMetricDescriptors {
     public static final Field WINDOW_SIZE =
             any("windowSize", "The length of a window: seconds, or a number with s, m, h or d.");
 
-    private static final FieldSchema METRIC_SUMS_TYPE = type(
-            "MetricSums",
-            WINDOW_START,
-            WINDOW_END,
-            ENDPOINT,
+    private static final FieldSchema FIGURES = FieldSchema.of(
             TRAFFIC_COUNT,
-            ERROR_COUNT,
-            CLIENT_ERROR_COUNT,
-            REQUEST_SIZE,
-            RESPONSE_SIZE,
-            ERROR_RATE,
+            integer("errorCount", "Requests with a status of 500 or more."),
+            integer("clientErrorCount", "Requests with a status from 400 to 499."),
+            integer("requestSize", "The bytes of all requests."),
+            integer("responseSize", "The bytes of all responses."),
+            number("errorRate", "The share of errorCount, from 0 to 1.").orNull(),
             P50LATENCY,
-            P95LATENCY,
+            P50LATENCY.named("p95Latency"),
             P99LATENCY,
             AVG_LATENCY,
             MAX_LATENCY,
             APDEX,
             QUALITY_SCORE);
+    private static final FieldSchema PROGRESS = FieldSchema.of(
+            integer("folded", "Records that are counted in windows."),
+            integer("late", "Records that were received after the grace time."),
+            integer("future", "Records whose time was more than a minute after their receipt."),
+            integer("lost_batches", "Batches of records that were removed before they were read, or that are damaged."),
+            integer("lag_ms", "For how long the oldest record that is not folded has waited."));
+    private static final FieldSchema RANGE = FieldSchema.of(METRIC_PROJECT, START_DATE, END_DATE);
+    private static final FieldSchema METRIC_SUMS_TYPE = type("MetricSums", WINDOW_START, WINDOW_END, ENDPOINT, FIGURES);
     private static final FieldSchema COUNTRY_TRAFFIC_TYPE =
             type("CountryTraffic", COUNTRY, TRAFFIC_COUNT, number("share", "Its share of all requests, from 0 to 1."));
     private static final FieldSchema METRIC_PAGE_TYPE =
@@ -118,26 +102,12 @@ public final class RequestMetricDescriptors {
             string("level", "The coarsest windows that were read: minute, hour or day."));
     private static final FieldSchema METRIC_WINDOW_TYPE =
             type("MetricWindow", PROJECT, RequestRecordDescriptors.SERVICE, METHOD, METRIC_SUMS_TYPE);
-    private static final FieldSchema WINDOW_STATUS_TYPE =
-            type("WindowStatus", PROJECT, FOLDED, LATE, FUTURE, LOST_BATCHES, LAG_MS);
+    private static final FieldSchema WINDOW_STATUS_TYPE = type("WindowStatus", PROJECT, PROGRESS);
     private static final FieldSchema ENDPOINT_FILTERS = filters(RequestRecordDescriptors.SERVICE, METHOD, ENDPOINT);
     private static final FieldSchema METRIC_FILTERS = FieldSchema.of(
             filters(string("id", "The start of the window and the series; it orders rows that are otherwise equal.")),
             ENDPOINT_FILTERS,
-            filters(
-                    TRAFFIC_COUNT,
-                    ERROR_COUNT,
-                    CLIENT_ERROR_COUNT,
-                    REQUEST_SIZE,
-                    RESPONSE_SIZE,
-                    ERROR_RATE,
-                    P50LATENCY,
-                    P95LATENCY,
-                    P99LATENCY,
-                    AVG_LATENCY,
-                    MAX_LATENCY,
-                    APDEX,
-                    QUALITY_SCORE));
+            filters(FIGURES));
     private static final FieldSchema METRIC_LIST_OPTIONS = optional(
             SEARCH,
             ORDER_BY,
@@ -156,20 +126,12 @@ public final class RequestMetricDescriptors {
 
     public static final CommandSpec LIST_METRICS = ALL.read(
                     "monitor.list_metrics", "Lists the windows of each endpoint, the newest first.")
-            .takes(
-                    optional(METRIC_PROJECT, START_DATE, END_DATE, WINDOW_SIZE),
-                    METRIC_FILTERS,
-                    filters(WINDOW_START, WINDOW_END),
-                    METRIC_LIST_OPTIONS)
+            .takes(optional(RANGE, WINDOW_SIZE), METRIC_FILTERS, filters(WINDOW_START, WINDOW_END), METRIC_LIST_OPTIONS)
             .answers(DATA, ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/metrics"));
     public static final CommandSpec GET_AGGREGATE = ALL.read(
                     "monitor.get_aggregate", "Adds up the requests of a range, as a series and in total.")
-            .takes(
-                    optional(METRIC_PROJECT, START_DATE, END_DATE, WINDOW_SIZE),
-                    ENDPOINT_FILTERS,
-                    optional(SEARCH),
-                    FILTER_OPERATORS)
+            .takes(optional(RANGE, WINDOW_SIZE), ENDPOINT_FILTERS, optional(SEARCH), FILTER_OPERATORS)
             .answers(
                     array("data", METRIC_SUMS_TYPE, "The windows of the range, the oldest first."),
                     field("total", METRIC_SUMS_TYPE, "The whole range."),
@@ -178,21 +140,17 @@ public final class RequestMetricDescriptors {
             .at(get("/api/v1/monitor/metrics/aggregate"));
     public static final CommandSpec LIST_ENDPOINTS = ALL.read(
                     "monitor.list_endpoints", "Lists the endpoints of a range, the busiest first.")
-            .takes(optional(METRIC_PROJECT, START_DATE, END_DATE), METRIC_FILTERS, METRIC_LIST_OPTIONS)
+            .takes(optional(RANGE), METRIC_FILTERS, METRIC_LIST_OPTIONS)
             .answers(DATA, ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/endpoints"));
     public static final CommandSpec LIST_COUNTRIES = ALL.read(
                     "monitor.list_countries", "Lists the countries of a range, the busiest first.")
-            .takes(
-                    optional(METRIC_PROJECT, START_DATE, END_DATE),
-                    ENDPOINT_FILTERS,
-                    filters(COUNTRY, TRAFFIC_COUNT),
-                    METRIC_LIST_OPTIONS)
+            .takes(optional(RANGE), ENDPOINT_FILTERS, filters(COUNTRY, TRAFFIC_COUNT), METRIC_LIST_OPTIONS)
             .answers(array("data", COUNTRY_TRAFFIC_TYPE, "The countries."), ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/countries"));
     public static final CommandSpec LIST_STATUS = ALL.read(
                     "monitor.list_status", "Lists how many records of each project are in its windows.")
-            .takes(optional(METRIC_PROJECT), filters(FOLDED, LATE, FUTURE, LOST_BATCHES, LAG_MS), METRIC_LIST_OPTIONS)
+            .takes(optional(METRIC_PROJECT), filters(PROGRESS), METRIC_LIST_OPTIONS)
             .answers(LogFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
             .at(get("/api/v1/monitor/metrics/status"));
     public static final CommandSpec SUBSCRIBE = ALL.read("monitor.subscribe", "Subscribes to the windows of requests.");

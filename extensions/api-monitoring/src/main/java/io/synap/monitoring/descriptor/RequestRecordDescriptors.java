@@ -4,6 +4,7 @@ import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionCommands.inBothScopes;
+import static io.synap.extension.command.ExtensionCommands.shipperRoute;
 import static io.synap.extension.command.ExtensionFields.CURSOR;
 import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
@@ -91,9 +92,7 @@ public final class RequestRecordDescriptors {
             ALL.write("monitor.otlp", "Adds the spans of HTTP servers to a project, with OTLP/HTTP.")
                     .unnamed()
                     .takes(optional(PROJECT)),
-            post("/v1/traces")
-                    .body(Route.Body.BYTES)
-                    .answersAs("application/json", "application/x-protobuf", "text/plain"),
+            shipperRoute("/v1/traces"),
             "/otlp/v1/traces");
     public static final CommandSpec LIST_REQUESTS = ALL.read(
                     "monitor.list_requests", "Lists the records of requests, the newest first.")

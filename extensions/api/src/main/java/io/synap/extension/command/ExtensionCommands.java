@@ -64,4 +64,11 @@ public final class ExtensionCommands {
     public static FieldSchema filters(FieldSource... fields) {
         return FieldSchema.optional(fields).map(field -> field.as(JsonType.ANY));
     }
+
+    /** A route to which a shipper posts, in its own protocol. */
+    public static Route shipperRoute(String path) {
+        return Route.post(path)
+                .body(Route.Body.BYTES)
+                .answersAs("application/json", "application/x-protobuf", "text/plain");
+    }
 }

@@ -22,12 +22,9 @@ import java.time.Duration;
 /** The commands and fields of job runs. Immutable. */
 public final class JobRunDescriptors {
     public static final Field ID = string("id", "The id of the run or the schedule.");
-    private static final Field STATUS =
-            string("status", "One of waiting, running, failed, completed, dead, cancelled and unknown.");
     public static final Field SCHEDULE = string("schedule", "The id of the schedule.");
     static final Field TICK_MS = integer("tick_ms", "The time of the tick.");
     private static final Field MESSAGE_ID = string("message_id", "The id of its message in the queue.");
-    private static final Field ATTEMPTS = integer("attempts", "How often it was delivered.");
     private static final Field STARTED_MS = integer("started_ms", "When its last attempt has started.");
     private static final Field ENDED_MS = integer("ended_ms", "When it has ended.");
     static final Field LAST_ERROR =
@@ -44,35 +41,20 @@ public final class JobRunDescriptors {
     public static final Field RECEIPT = string("receipt", "The receipt of the delivery that the worker holds.");
     public static final Field RESULT = any("result", "What the job has produced.");
 
-    private static final FieldSchema JOB_RUN_TYPE = type(
-            "JobRun",
-            ID,
-            JobTypeDescriptors.TYPE,
-            optional(STATUS, SCHEDULE, TICK_MS),
-            JobTypeDescriptors.QUEUE,
-            optional(
-                    MESSAGE_ID,
-                    ATTEMPTS,
-                    JobTypeDescriptors.CREATED_MS,
-                    STARTED_MS,
-                    ENDED_MS,
-                    LAST_ERROR,
-                    PROGRESS,
-                    NOTE,
-                    CORRELATION_ID,
-                    CAUSATION_ID));
     static final FieldSchema RUN_STATE = FieldSchema.of(
             ID,
             JobTypeDescriptors.TYPE,
-            STATUS,
+            string("status", "One of waiting, running, failed, completed, dead, cancelled and unknown."),
             optional(SCHEDULE, TICK_MS),
             JobTypeDescriptors.QUEUE,
             optional(MESSAGE_ID),
-            ATTEMPTS,
+            integer("attempts", "How often it was delivered."),
             JobTypeDescriptors.CREATED_MS,
             optional(STARTED_MS, ENDED_MS, LAST_ERROR),
             PROGRESS,
             optional(NOTE, CORRELATION_ID, CAUSATION_ID));
+    private static final FieldSchema JOB_RUN_TYPE =
+            type("JobRun", RUN_STATE.requiring(ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.QUEUE));
 
     public static final CommandGroup ALL = ExtensionCommands.newQueueGroup();
 
@@ -88,21 +70,7 @@ public final class JobRunDescriptors {
             .at(post("/api/v1/jobs/{type}/progress"));
     public static final CommandSpec LIST_RUNS = ALL.read(
                     "jobs.list_runs", "Lists the history of jobs, the newest first.")
-            .takes(
-                    filters(
-                            ID,
-                            JobTypeDescriptors.TYPE,
-                            STATUS,
-                            SCHEDULE,
-                            TICK_MS,
-                            ATTEMPTS,
-                            JobTypeDescriptors.CREATED_MS,
-                            STARTED_MS,
-                            ENDED_MS,
-                            LAST_ERROR,
-                            CORRELATION_ID,
-                            CAUSATION_ID),
-                    LIST_OPTIONS)
+            .takes(filters(RUN_STATE.except(JobTypeDescriptors.QUEUE, MESSAGE_ID, PROGRESS, NOTE)), LIST_OPTIONS)
             .answers(LogFields.pageOf(JOB_RUN_TYPE, "The runs."))
             .at(get("/api/v1/jobs/runs"));
     public static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result.")

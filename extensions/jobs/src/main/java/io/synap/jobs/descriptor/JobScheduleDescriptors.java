@@ -65,18 +65,8 @@ public final class JobScheduleDescriptors {
             integer("due_ms", "The tick with its jitter."));
     private static final FieldSchema SCHEDULE_SETTINGS =
             optional(TIME_ZONE, JobRunDescriptors.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX);
-    private static final FieldSchema CHANGED_SCHEDULE = FieldSchema.of(
-            JobRunDescriptors.ID,
-            JobTypeDescriptors.TYPE,
-            optional(CRON),
-            SCHEDULE_SETTINGS,
-            JobTypeDescriptors.PAUSED,
-            optional(
-                    JobTypeDescriptors.CREATED_MS,
-                    NEXT_MS,
-                    LAST_TICK_MS,
-                    LAST_MISSED_MS,
-                    JobRunDescriptors.LAST_ERROR));
+    private static final FieldSchema CHANGED_SCHEDULE =
+            JOB_SCHEDULE_TYPE.requiring(JobRunDescriptors.ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.PAUSED);
 
     public static final CommandGroup ALL = ExtensionCommands.newQueueGroup();
 

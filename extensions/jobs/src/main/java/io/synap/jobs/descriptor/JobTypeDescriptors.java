@@ -41,11 +41,6 @@ public final class JobTypeDescriptors {
             .range(1, 16);
     static final Field CREATED_MS = integer("created_ms", "When it was created.");
     public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
-    private static final Field WAITING = integer("waiting", "Jobs that wait for a worker, a delay or a retry.");
-    private static final Field RUNNING = integer("running", "Jobs that workers have received.");
-    private static final Field COMPLETED =
-            integer("completed", "Jobs that were acknowledged since the queue was created.");
-    private static final Field DEAD_LETTERS = integer("dead_letters", "Jobs that were given up.");
     public static final Field SECRET =
             string("secret", "Signs the webhook. It is shown only when the server has made it.");
 
@@ -61,10 +56,10 @@ public final class JobTypeDescriptors {
             TIMEOUT_MS,
             optional(CONCURRENCY, CREATED_MS),
             PAUSED,
-            WAITING,
-            RUNNING,
-            COMPLETED,
-            DEAD_LETTERS);
+            integer("waiting", "Jobs that wait for a worker, a delay or a retry."),
+            integer("running", "Jobs that workers have received."),
+            integer("completed", "Jobs that were acknowledged since the queue was created."),
+            integer("dead_letters", "Jobs that were given up."));
     private static final FieldSchema JOB_SETTINGS =
             optional(DESCRIPTION, URL, SECRET, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS, CONCURRENCY);
 
@@ -87,22 +82,7 @@ public final class JobTypeDescriptors {
     public static final CommandSpec UPDATE_TYPE = ALL.configure(
                     "jobs.update_type", "Changes those settings of a type of job that are given.")
             .takes(TYPE, JOB_SETTINGS)
-            .answers(
-                    TYPE,
-                    optional(HANDLER, DESCRIPTION),
-                    QUEUE,
-                    optional(
-                            URL,
-                            ATTEMPTS_MAX,
-                            BACKOFF_MS,
-                            TIMEOUT_MS,
-                            CONCURRENCY,
-                            CREATED_MS,
-                            PAUSED,
-                            WAITING,
-                            RUNNING,
-                            COMPLETED,
-                            DEAD_LETTERS))
+            .answers(JOB_TYPE_TYPE.requiring(TYPE, QUEUE))
             .at(put("/api/v1/jobs/{type}"));
     public static final CommandSpec DELETE_TYPE = ALL.configure(
                     "jobs.delete_type", "Deletes a type of job with its queue and its history.")

@@ -37,7 +37,6 @@ import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.JsonType.mapOf;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
@@ -166,14 +165,8 @@ public final class AnalysisDescriptors {
             integer("records_per_second", "The speed of its last attempt.").orNull(),
             integer("stored_bytes", "The size of its compressed result.").orNull());
     private static final FieldSchema BEFORE_AND_AFTER_TYPE = type("BeforeAndAfter", BEFORE, AFTER);
-    private static final FieldSchema TIMING_TYPE = type(
-            "Timing",
-            PATTERN_ID,
-            NAME,
-            ENTRY_COUNT,
-            FindingDescriptors.P50_MS,
-            FindingDescriptors.P95_MS,
-            FindingDescriptors.P99_MS);
+    private static final FieldSchema TIMING_TYPE =
+            type("Timing", PATTERN_ID, NAME, ENTRY_COUNT, FindingDescriptors.PERCENTILES);
     private static final FieldSchema DURATION_CHANGE_TYPE = type(
             "DurationChange",
             PATTERN_ID,
@@ -267,7 +260,7 @@ public final class AnalysisDescriptors {
             .at(get("/api/v1/analyses/{id}/performance-metrics"));
     public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
                     "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
-            .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."));
+            .answers(LogFields.SHIPPER_RESPONSE);
 
     private AnalysisDescriptors() {}
 }

@@ -19,7 +19,6 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.JsonType.mapOf;
 import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
@@ -40,13 +39,16 @@ public final class ClassificationDescriptors {
     public static final Field RULES = array("rules", ANY, "The rules, as the YAML has them. Send these or text.");
     public static final Field MESSAGE =
             string("message", "An entry of a log, with its header and its stack trace if it has them.");
-    private static final Field CLASSIFY_SEVERITY =
-            string("severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical");
     public static final Field CLASSIFICATION_CATEGORY =
             string("category", "code, infrastructure, configuration or external; or none, without a severity.");
     public static final Field CLASSIFICATION_SEVERITY =
             string("severity", "How urgent the error is.").oneOf("low", "medium", "high", "critical");
 
+    private static final FieldSchema CLASSIFICATION = FieldSchema.of(
+            PatternDescriptors.SUMMARY_CATEGORY,
+            string("severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical"),
+            PatternDescriptors.CONFIDENCE,
+            PatternDescriptors.EVIDENCE);
     private static final FieldSchema CLASS_CORRECTION_TYPE =
             type("ClassCorrection", PATTERN_ID, TEMPLATE, CATEGORY, SEVERITY, CORRECTED_MS);
     private static final FieldSchema CLASS_RULE_TYPE = type(
@@ -79,7 +81,7 @@ public final class ClassificationDescriptors {
                     "logs.get_rules_file", "Shows the rules of a project as YAML.")
             .unnamed()
             .takes(ANY_PARAMETERS, optional(BUILT_IN))
-            .answers(FieldSchema.ofValue(mapOf(ANY), "The answer in the shipper's protocol."))
+            .answers(LogFields.SHIPPER_RESPONSE)
             .at(get(PROJECT_PATH + "/classes/rules.yaml").answersAs("application/yaml"));
     public static final CommandSpec SET_RULES_FILE = ALL.configure(
                     "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
@@ -88,23 +90,13 @@ public final class ClassificationDescriptors {
             .at(put(PROJECT_PATH + "/classes/rules.yaml").body(Route.Body.BYTES));
     public static final CommandSpec CLASSIFY = ALL.read("logs.classify", "Classifies a message, and stores nothing.")
             .takes(MESSAGE, optional(LEVEL, RULES, TEXT))
-            .answers(
-                    TEMPLATE,
-                    LEVEL,
-                    PatternDescriptors.SUMMARY_CATEGORY,
-                    CLASSIFY_SEVERITY,
-                    PatternDescriptors.CONFIDENCE,
-                    PatternDescriptors.EVIDENCE)
+            .answers(TEMPLATE, LEVEL, CLASSIFICATION)
             .at(post(PROJECT_PATH + "/classes/test"));
     public static final CommandSpec CORRECT_PATTERN = ALL.configure(
                     "logs.correct_pattern",
                     "Sets the category or the severity of a pattern. Similar patterns learn from it.")
             .takes(ID, optional(CLASSIFICATION_CATEGORY, CLASSIFICATION_SEVERITY))
-            .answers(
-                    PatternDescriptors.SUMMARY_CATEGORY,
-                    CLASSIFY_SEVERITY,
-                    PatternDescriptors.CONFIDENCE,
-                    PatternDescriptors.EVIDENCE)
+            .answers(CLASSIFICATION)
             .at(put(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec UNDO_CORRECTION = ALL.configure(
                     "logs.undo_correction", "Removes the correction of a pattern.")
@@ -113,7 +105,7 @@ public final class ClassificationDescriptors {
             .at(delete(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec LIST_CORRECTIONS = ALL.read(
                     "logs.list_corrections", "Lists the corrections of a project, the latest first.")
-            .takes(filters(PATTERN_ID, TEMPLATE, CATEGORY, SEVERITY, CORRECTED_MS), LIST_OPTIONS)
+            .takes(filters(CLASS_CORRECTION_TYPE), LIST_OPTIONS)
             .answers(LogFields.pageOf(CLASS_CORRECTION_TYPE, "The corrections."))
             .at(get(PROJECT_PATH + "/classes/corrections"));
 

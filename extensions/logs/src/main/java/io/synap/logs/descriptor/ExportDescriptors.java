@@ -43,56 +43,39 @@ public final class ExportDescriptors {
 
     private static final FieldSchema TABLE_OPTIONS = optional(TABLE, PARTIAL, REDACT);
 
-    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup()
+            .each(command -> command.with(STREAMS, WAITS)
+                    .unnamed()
+                    .answers(FieldSchema.ofValue(
+                            ANY, "The file. A response that breaks is an export that has failed.")));
 
     public static final CommandSpec EXPORT_ANALYSIS_HTML = ALL.read(
                     "logs.export_analysis_html", "Exports an analysis as HTML.")
-            .with(STREAMS, WAITS)
-            .unnamed()
             .takes(EXPORT_ID, optional(REDACT))
-            .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/analyses/{id}/export/html").answersAs("text/html"));
     public static final CommandSpec EXPORT_ANALYSIS_JSON = ALL.read(
                     "logs.export_analysis_json", "Exports an analysis as JSON.")
-            .with(STREAMS, WAITS)
-            .unnamed()
             .takes(EXPORT_ID, TABLE_OPTIONS)
-            .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/analyses/{id}/export/json"));
     public static final CommandSpec EXPORT_ANALYSIS_JSONL = ALL.read(
                     "logs.export_analysis_jsonl", "Exports an analysis as JSON lines.")
-            .with(STREAMS, WAITS)
-            .unnamed()
             .takes(EXPORT_ID, TABLE_OPTIONS)
-            .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/analyses/{id}/export/jsonl").answersAs("application/x-ndjson"));
     public static final CommandSpec EXPORT_ANALYSIS_CSV = ALL.read(
                     "logs.export_analysis_csv", "Exports an analysis as CSV.")
-            .with(STREAMS, WAITS)
-            .unnamed()
             .takes(EXPORT_ID, TABLE_OPTIONS, optional(COLUMNS, DELIMITER, BOM, EXCEL))
-            .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/analyses/{id}/export/csv").answersAs("text/csv"));
     public static final CommandSpec EXPORT_RECORDS_JSON = ALL.read(
                     "logs.export_records_json", "Exports the records of a project as JSON.")
-            .with(STREAMS, WAITS)
-            .unnamed()
             .takes(optional(Q, REDACT), RECORD_SELECTION)
-            .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/export/json"));
     public static final CommandSpec EXPORT_RECORDS_JSONL = ALL.read(
                     "logs.export_records_jsonl", "Exports the records of a project as JSON lines.")
-            .with(STREAMS, WAITS)
-            .unnamed()
             .takes(optional(Q, REDACT), RECORD_SELECTION)
-            .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/export/jsonl").answersAs("application/x-ndjson"));
     public static final CommandSpec EXPORT_RECORDS_CSV = ALL.read(
                     "logs.export_records_csv", "Exports the records of a project as CSV.")
-            .with(STREAMS, WAITS)
-            .unnamed()
             .takes(optional(Q, REDACT, COLUMNS, DELIMITER, BOM, EXCEL), RECORD_SELECTION)
-            .answers(FieldSchema.ofValue(ANY, "The file. A response that breaks is an export that has failed."))
             .at(get(PROJECT_PATH + "/export/csv").answersAs("text/csv"));
 
     private ExportDescriptors() {}

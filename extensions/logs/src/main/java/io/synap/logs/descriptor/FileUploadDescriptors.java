@@ -40,7 +40,6 @@ import io.synap.protocol.command.Route;
 public final class FileUploadDescriptors {
     static final Field STATUS =
             string("status", "How far the file is.").oneOf("receiving", "processing", "completed", "failed");
-    private static final Field LINES_PROCESSED = integer("lines_processed", "How many of them are mined.");
     static final Field ENDED_MS = integer("ended_ms", "When the upload ended.");
     public static final Field WAIT = flag("wait", "Answer when the file is mined, or with 202 after 60 seconds.");
 
@@ -53,7 +52,7 @@ public final class FileUploadDescriptors {
             optional(ERROR_TEXT),
             BYTES,
             LINES,
-            LINES_PROCESSED,
+            integer("lines_processed", "How many of them are mined."),
             ENTRIES,
             FORMATS,
             PROBLEMS,
@@ -70,20 +69,7 @@ public final class FileUploadDescriptors {
             .at(post(PROJECT_PATH + "/files").body(Route.Body.STREAM).status(201))
             .at(put(PROJECT_PATH + "/files").body(Route.Body.STREAM).status(201));
     public static final CommandSpec LIST_FILES = ALL.read("logs.list_files", "Lists the files of a project.")
-            .takes(
-                    optional(DELETED),
-                    filters(
-                            ID,
-                            NAME,
-                            STATUS,
-                            ERROR_TEXT,
-                            BYTES,
-                            LINES,
-                            LINES_PROCESSED,
-                            CREATED_MS,
-                            ENDED_MS,
-                            DELETED_MS),
-                    LIST_OPTIONS)
+            .takes(optional(DELETED), filters(LOG_FILE_TYPE.except(PROJECT, ENTRIES, FORMATS, PROBLEMS)), LIST_OPTIONS)
             .answers(LogFields.pageOf(LOG_FILE_TYPE, "The files."))
             .at(get(PROJECT_PATH + "/files"));
     public static final CommandSpec GET_FILE = ALL.read(

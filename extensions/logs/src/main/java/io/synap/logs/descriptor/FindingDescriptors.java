@@ -47,9 +47,6 @@ public final class FindingDescriptors {
             string("template", "The template of the pattern.").orNull();
     private static final Field FINDING_SOURCE =
             string("source", "The source, if all its records have the same.").orNull();
-    static final Field P50_MS = number("p50_ms", "A percentile, within 1 %.");
-    static final Field P95_MS = number("p95_ms", "A percentile, within 1 %.");
-    static final Field P99_MS = number("p99_ms", "A percentile, within 1 %.");
     private static final Field RECORDS = integer("records", "The number of its records.");
     public static final Field FINDING_LIMIT =
             integer("limit", "The most bottlenecks; 20 by default.").range(1, 500);
@@ -78,8 +75,6 @@ public final class FindingDescriptors {
     public static final Field FINDING_TO = field("to", anyOf(STRING, INTEGER), "Only entries before this time.");
     private static final Field TOTAL = integer("total", "The number of results, with those beyond the limit.");
     private static final Field FINDING_RECORDS = integer("records", "The number of records that were read.");
-    private static final Field PARTIAL = flag("partial", "Whether a limit of time or memory has left something out.");
-    private static final Field LIMITS_REACHED = array("limits_reached", STRING, "What was left out, as sentences.");
     public static final Field PROJECTS =
             array("projects", STRING, "Up to 8 further projects. The caller must be allowed to read each.");
     public static final Field BY =
@@ -119,6 +114,13 @@ public final class FindingDescriptors {
             FINDING_SOURCE,
             string("session", "The name of the session.").orNull(),
             array("related_pattern_ids", STRING, "Up to 100 further patterns that did the same at the same time."));
+    static final FieldSchema PERCENTILES = FieldSchema.of(
+            number("p50_ms", "A percentile, within 1 %."),
+            number("p95_ms", "A percentile, within 1 %."),
+            number("p99_ms", "A percentile, within 1 %."));
+    private static final FieldSchema COMPLETENESS = FieldSchema.of(
+            flag("partial", "Whether a limit of time or memory has left something out."),
+            array("limits_reached", STRING, "What was left out, as sentences."));
     private static final FieldSchema TREND_TYPE = type(
             "Trend",
             string("direction", "It is unknown with fewer than 8 steps of time.")
@@ -137,9 +139,7 @@ public final class FindingDescriptors {
             ENTRY_COUNT,
             number("total_ms", "The sum of the durations."),
             number("share", "The total as a share of that of all durations."),
-            P50_MS,
-            P95_MS,
-            P99_MS,
+            PERCENTILES,
             number("max_ms", "The longest duration."),
             field("trend", TREND_TYPE, "How it develops."),
             array("change_points", CHANGE_POINT_TYPE, "Where its level changes."));
@@ -203,8 +203,7 @@ public final class FindingDescriptors {
             TOTAL,
             FINDING_RECORDS,
             integer("compared", "The number of patterns, sources or projects that were compared."),
-            PARTIAL,
-            LIMITS_REACHED);
+            COMPLETENESS);
 
     public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
 
@@ -228,8 +227,7 @@ public final class FindingDescriptors {
                     map("kinds", INTEGER, "The number of findings of each kind."),
                     FINDING_RECORDS,
                     integer("window_ms", "The length of the windows in which counts were compared."),
-                    PARTIAL,
-                    LIMITS_REACHED)
+                    COMPLETENESS)
             .at(post(PROJECT_PATH + "/anomalies"));
     public static final CommandSpec FIND_CORRELATIONS = ALL.read(
                     "logs.find_correlations", "Finds the patterns, sources or projects that follow each other.")
@@ -254,8 +252,7 @@ public final class FindingDescriptors {
                     flag("skew_applied", "Whether the times are corrected."),
                     array("sources", TIMELINE_SOURCE_TYPE, "The sources and files, the reference first."),
                     array("entries", TIMELINE_ENTRY_TYPE, "The important entries of all, in the order of time."),
-                    PARTIAL,
-                    LIMITS_REACHED)
+                    COMPLETENESS)
             .at(post(PROJECT_PATH + "/multi-log"));
 
     private FindingDescriptors() {}

@@ -43,8 +43,6 @@ public final class KnowledgeDescriptors {
     private static final Field TAGS = array("tags", STRING, "Words by which lists find it.");
     private static final Field LINKS = array("links", STRING, "Addresses with http or https.");
     private static final Field VISIBILITY = string("visibility", "Whether it is private, or public for all projects.");
-    private static final Field HELPFUL_VOTES = integer("helpful_votes", "How many users have voted so.");
-    private static final Field UNHELPFUL_VOTES = integer("unhelpful_votes", "How many users have voted so.");
     private static final Field UPDATED_MS = integer("updated_ms", "The time of this version.");
     private static final Field UPDATED_BY =
             string("updated_by", "The user name of the author of this version; empty without accounts.");
@@ -63,20 +61,19 @@ public final class KnowledgeDescriptors {
     private static final Field NEXT = string(
             "next", "The value of after for the next page of an export; absent on the last one. An import ignores it.");
 
+    private static final FieldSchema TEXTS = FieldSchema.of(TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS);
+    private static final FieldSchema VOTES = FieldSchema.of(
+            integer("helpful_votes", "How many users have voted so."),
+            integer("unhelpful_votes", "How many users have voted so."));
     private static final FieldSchema KNOWLEDGE_ENTRY_TYPE = type(
             "KnowledgeEntry",
             ID,
             TITLE,
             optional(PATTERN_IDS),
-            TEMPLATE,
-            EXAMPLE,
-            CAUSE,
-            SOLUTION,
-            TAGS,
+            TEXTS,
             LINKS,
             VISIBILITY,
-            HELPFUL_VOTES,
-            UNHELPFUL_VOTES,
+            VOTES,
             UPDATED_MS,
             optional(
                     PROJECT,
@@ -86,8 +83,7 @@ public final class KnowledgeDescriptors {
                     CREATED_MS,
                     DELETED_MS,
                     flag("own_vote", "Whether it has helped the caller; absent without a vote, and in lists.")));
-    private static final FieldSchema CONTENT =
-            optional(PATTERN_IDS, TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS, LINKS, VISIBILITY);
+    private static final FieldSchema CONTENT = optional(PATTERN_IDS, TEXTS, LINKS, VISIBILITY);
     private static final FieldSchema KNOWLEDGE_CONTENT_TYPE = type("KnowledgeContent", ID, TITLE, CONTENT);
     private static final FieldSchema KNOWLEDGE_REASON_TYPE = type(
             "KnowledgeReason",
@@ -105,8 +101,7 @@ public final class KnowledgeDescriptors {
             SOLUTION,
             TAGS,
             LINKS);
-    private static final FieldSchema ENTRY_FILTERS =
-            filters(ID, TITLE, TEMPLATE, EXAMPLE, CAUSE, SOLUTION, TAGS, HELPFUL_VOTES, UNHELPFUL_VOTES, UPDATED_MS);
+    private static final FieldSchema ENTRY_FILTERS = filters(ID, TITLE, TEXTS, VOTES, UPDATED_MS);
     private static final FieldSchema ENTRY_PAGE =
             FieldSchema.of(LogFields.pageOf(KNOWLEDGE_ENTRY_TYPE, "The entries."));
     public static final Field ENTRIES = array("entries", KNOWLEDGE_CONTENT_TYPE, "The entries, at most 1,000.");

@@ -47,78 +47,57 @@ public final class LokiDescriptors {
     public static final CommandGroup ALL = ExtensionCommands.newGroup();
 
     public static final CommandSpec LOKI_QUERY = withPost(
-                    "logs.loki_query", "/query", "Returns the values of a metric query at one time, as Loki does.")
-            .takes(
-                    optional(PROJECT, QUERY, string("time", "The time of the values. The default is now.")),
-                    ANY_PARAMETERS);
+                    "logs.loki_query", "/query", "Returns the values of a metric query at one time")
+            .takes(optional(QUERY, string("time", "The time of the values. The default is now.")));
     public static final CommandSpec LOKI_QUERY_RANGE = withPost(
-                    "logs.loki_query_range",
-                    "/query_range",
-                    "Returns the lines or the series of a query, as Loki does.")
+                    "logs.loki_query_range", "/query_range", "Returns the lines or the series of a query")
             .takes(
-                    optional(PROJECT),
                     SELECTOR,
                     optional(
                             STEP,
                             string("interval", "The least distance of the lines."),
                             LIMIT,
-                            string("direction", "backward, the default, or forward.")),
-                    ANY_PARAMETERS);
-    public static final CommandSpec LOKI_LABELS = withPost(
-                    "logs.loki_labels", "/labels", "Returns the names of labels, as Loki does.")
-            .takes(optional(PROJECT), SELECTOR, ANY_PARAMETERS);
+                            string("direction", "backward, the default, or forward.")));
+    public static final CommandSpec LOKI_LABELS = withPost("logs.loki_labels", "/labels", "Returns the names of labels")
+            .takes(SELECTOR);
     public static final CommandSpec LOKI_LABEL_VALUES = withPost(
-                    "logs.loki_label_values", "/label/{name}/values", "Returns the values of a label, as Loki does.")
-            .takes(optional(PROJECT), NAME, SELECTOR, ANY_PARAMETERS);
+                    "logs.loki_label_values", "/label/{name}/values", "Returns the values of a label")
+            .takes(NAME, SELECTOR);
     public static final CommandSpec LOKI_SERIES = withPost(
-                    "logs.loki_series", "/series", "Returns the labels of streams, as Loki does.")
-            .takes(
-                    optional(
-                            PROJECT,
-                            string("match", "A selector. match[] is the same, and can be repeated."),
-                            START,
-                            END,
-                            SINCE),
-                    ANY_PARAMETERS);
+                    "logs.loki_series", "/series", "Returns the labels of streams")
+            .takes(optional(
+                    string("match", "A selector. match[] is the same, and can be repeated."), START, END, SINCE));
     public static final CommandSpec LOKI_STATS = withPost(
-                    "logs.loki_stats", "/index/stats", "Returns the size of streams, as Loki does.")
-            .takes(optional(PROJECT), SELECTOR, ANY_PARAMETERS);
+                    "logs.loki_stats", "/index/stats", "Returns the size of streams")
+            .takes(SELECTOR);
     public static final CommandSpec LOKI_VOLUME = withPost(
-                    "logs.loki_volume", "/index/volume", "Returns the bytes of lines by labels, as Loki does.")
-            .takes(optional(PROJECT), SELECTOR, optional(LIMIT, TARGET_LABELS, AGGREGATE_BY), ANY_PARAMETERS);
+                    "logs.loki_volume", "/index/volume", "Returns the bytes of lines by labels")
+            .takes(SELECTOR, optional(LIMIT, TARGET_LABELS, AGGREGATE_BY));
     public static final CommandSpec LOKI_VOLUME_RANGE = withPost(
-                    "logs.loki_volume_range",
-                    "/index/volume_range",
-                    "Returns the bytes of lines over time, as Loki does.")
-            .takes(optional(PROJECT), SELECTOR, optional(LIMIT, TARGET_LABELS, AGGREGATE_BY, STEP), ANY_PARAMETERS);
+                    "logs.loki_volume_range", "/index/volume_range", "Returns the bytes of lines over time")
+            .takes(SELECTOR, optional(LIMIT, TARGET_LABELS, AGGREGATE_BY, STEP));
     public static final CommandSpec LOKI_PATTERNS = withPost(
-                    "logs.loki_patterns", "/patterns", "Returns the patterns of lines over time, as Loki does.")
-            .takes(optional(PROJECT), SELECTOR, optional(STEP), ANY_PARAMETERS);
+                    "logs.loki_patterns", "/patterns", "Returns the patterns of lines over time")
+            .takes(SELECTOR, optional(STEP));
     public static final CommandSpec LOKI_DETECTED_LABELS = withPost(
-                    "logs.loki_detected_labels",
-                    "/detected_labels",
-                    "Returns the number of values of each label, as Loki does.")
-            .takes(optional(PROJECT), SELECTOR, ANY_PARAMETERS);
+                    "logs.loki_detected_labels", "/detected_labels", "Returns the number of values of each label")
+            .takes(SELECTOR);
     public static final CommandSpec LOKI_DETECTED_FIELDS = withPost(
-                    "logs.loki_detected_fields",
-                    "/detected_fields",
-                    "Returns the fields of the latest lines, as Loki does.")
-            .takes(optional(PROJECT), SELECTOR, optional(LIMIT, LINE_LIMIT), ANY_PARAMETERS);
+                    "logs.loki_detected_fields", "/detected_fields", "Returns the fields of the latest lines")
+            .takes(SELECTOR, optional(LIMIT, LINE_LIMIT));
     public static final CommandSpec LOKI_FIELD_VALUES = withPost(
-                    "logs.loki_field_values",
-                    "/detected_field/{name}/values",
-                    "Returns the values of a field, as Loki does.")
-            .takes(optional(PROJECT), NAME, SELECTOR, optional(LIMIT, LINE_LIMIT), ANY_PARAMETERS);
-    public static final CommandSpec LOKI_BUILD_INFO = read(
-                    "logs.loki_build_info", "/status/buildinfo", "Returns the version of the API, as Loki does.")
-            .takes(optional(PROJECT), ANY_PARAMETERS);
+                    "logs.loki_field_values", "/detected_field/{name}/values", "Returns the values of a field")
+            .takes(NAME, SELECTOR, optional(LIMIT, LINE_LIMIT));
+    public static final CommandSpec LOKI_BUILD_INFO =
+            read("logs.loki_build_info", "/status/buildinfo", "Returns the version of the API");
 
     private LokiDescriptors() {}
 
     private static CommandSpec read(String name, String path, String summary) {
         return routed(
-                ALL.read(name, summary)
+                ALL.read(name, summary + ", as Loki does.")
                         .unnamed()
+                        .takes(optional(PROJECT), ANY_PARAMETERS)
                         .pathVariables(ExtensionFields.PROJECT)
                         .answers(FieldSchema.ofValue(
                                 mapOf(ANY), "The answer in the form of Loki, with warnings if it is partial.")),

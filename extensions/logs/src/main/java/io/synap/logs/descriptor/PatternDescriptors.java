@@ -36,26 +36,15 @@ import io.synap.protocol.command.FieldSchema;
 
 /** The commands and fields of patterns. Immutable. */
 public final class PatternDescriptors {
-    private static final Field FIRST_SEEN_MS =
-            integer("first_seen_ms", "The time of its first entry.").orNull();
-    private static final Field LAST_SEEN_MS =
-            integer("last_seen_ms", "The time of its last entry.").orNull();
     private static final Field PATTERN_SEVERITY =
             LogFields.LEVEL.named("severity").about("The most severe level of its entries.");
     static final Field LEVELS = map("levels", INTEGER, "The number of entries of each level.");
     public static final Field IGNORED = flag("ignored", "Whether lists hide the pattern.");
-    private static final Field MERGED = flag("merged", "Whether a user has merged it.");
-    private static final Field SPLIT_VARIABLE =
-            integer("split_variable", "The variable at which it is split.").orNull();
-    private static final Field SPLIT_FROM =
-            string("split_from", "The pattern whose split has made it.").orNull();
     static final Field START_MS = integer("start_ms", "The start of the interval.");
     static final Field WIDTH_MS = integer("width_ms", "The length of the interval.");
     static final Field DISTINCT = integer("distinct", "The number of different values.");
     static final Field SUMMARY_CATEGORY = string("category", "The kind of cause; none if the pattern reports no error.")
             .oneOf("none", "code", "infrastructure", "configuration", "external");
-    private static final Field CLASS_SEVERITY =
-            string("class_severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical");
     static final Field CONFIDENCE =
             number("confidence", "The share of the evidence that is for the category, from 0 to 1.");
     public static final Field QUESTION = string("question", "What to look for, in any words.");
@@ -69,19 +58,27 @@ public final class PatternDescriptors {
                     "The variable whose values get patterns of their own, from 1. Without it, a merge is undone.")
             .range(1, 60);
 
+    private static final FieldSchema EDITS = FieldSchema.of(
+            IGNORED,
+            flag("merged", "Whether a user has merged it."),
+            integer("split_variable", "The variable at which it is split.").orNull(),
+            string("split_from", "The pattern whose split has made it.").orNull());
+    private static final FieldSchema OCCURRENCES = FieldSchema.of(
+            ENTRY_COUNT,
+            integer("first_seen_ms", "The time of its first entry.").orNull(),
+            integer("last_seen_ms", "The time of its last entry.").orNull());
+    private static final FieldSchema CLASSIFICATION = FieldSchema.of(
+            SUMMARY_CATEGORY,
+            string("class_severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical"),
+            CONFIDENCE);
     private static final FieldSchema PATTERN_HEADER = FieldSchema.of(
             ID,
             TEMPLATE,
             string("name", "The name that a user has given it.").orNull(),
-            ENTRY_COUNT,
-            FIRST_SEEN_MS,
-            LAST_SEEN_MS,
+            OCCURRENCES,
             PATTERN_SEVERITY,
             LEVELS,
-            IGNORED,
-            MERGED,
-            SPLIT_VARIABLE,
-            SPLIT_FROM);
+            EDITS);
     private static final FieldSchema PATTERN_BUCKET_TYPE = type("PatternBucket", START_MS, WIDTH_MS, ENTRY_COUNT);
     private static final FieldSchema PATTERN_EXAMPLE_TYPE =
             type("PatternExample", TIME_MS, string("text", "The entry as it was received."));
@@ -117,9 +114,7 @@ public final class PatternDescriptors {
             VARIABLES,
             array("parts", PATTERN_PART_TYPE, "The patterns of which a merged one consists."),
             array("former_ids", STRING, "The ids of the patterns that were merged into it."),
-            SUMMARY_CATEGORY,
-            CLASS_SEVERITY,
-            CONFIDENCE,
+            CLASSIFICATION,
             EVIDENCE);
     private static final FieldSchema PATTERN_MATCH_TYPE = type(
             "PatternMatch",
@@ -136,8 +131,7 @@ public final class PatternDescriptors {
             number(
                     "similarity",
                     "Of its vector and that of the question: at most 1, and 0 if they have nothing in common."));
-    private static final FieldSchema PATTERN_SUMMARY_TYPE =
-            type("PatternSummary", PATTERN_HEADER, SUMMARY_CATEGORY, CLASS_SEVERITY, CONFIDENCE);
+    private static final FieldSchema PATTERN_SUMMARY_TYPE = type("PatternSummary", PATTERN_HEADER, CLASSIFICATION);
 
     public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
 
@@ -160,20 +154,13 @@ public final class PatternDescriptors {
                             ID,
                             TEMPLATE,
                             NAME,
-                            ENTRY_COUNT,
-                            FIRST_SEEN_MS,
-                            LAST_SEEN_MS,
+                            OCCURRENCES,
                             string(
                                     "severity",
                                     "The most severe level; or low, medium, high or critical for the classified"
                                             + " severity."),
-                            IGNORED,
-                            MERGED,
-                            SPLIT_VARIABLE,
-                            SPLIT_FROM,
-                            SUMMARY_CATEGORY,
-                            CLASS_SEVERITY,
-                            CONFIDENCE),
+                            EDITS,
+                            CLASSIFICATION),
                     LIST_OPTIONS)
             .answers(LogFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
             .at(get(PROJECT_PATH + "/patterns"));

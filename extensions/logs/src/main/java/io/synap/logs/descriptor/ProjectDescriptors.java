@@ -56,17 +56,10 @@ public final class ProjectDescriptors {
     static final Field LAST_MS = integer("last_ms", "When its last line was received.");
     static final Field PATTERNS = integer("patterns", "The number of patterns.");
 
-    private static final FieldSchema PROJECT_TYPE = type(
-            "Project",
-            ID,
-            NAME,
-            DESCRIPTION,
-            TIME_ZONE,
-            RETENTION_MS,
-            RETENTION_BYTES,
-            CREATED_MS,
-            UPDATED_MS,
-            optional(DELETED_MS));
+    private static final FieldSchema SETTINGS =
+            FieldSchema.of(NAME, DESCRIPTION, TIME_ZONE, RETENTION_MS, RETENTION_BYTES);
+    private static final FieldSchema PROJECT_TYPE =
+            type("Project", ID, SETTINGS, CREATED_MS, UPDATED_MS, optional(DELETED_MS));
     private static final FieldSchema BACKLOG_TYPE = type(
             "Backlog",
             EVENTS,
@@ -89,32 +82,18 @@ public final class ProjectDescriptors {
             EVENTS,
             BYTES,
             integer("oldest_ms", "When the oldest batch was stored.").orNull());
-    private static final FieldSchema PROJECT_SETTINGS =
-            optional(NAME, DESCRIPTION, TIME_ZONE, RETENTION_MS, RETENTION_BYTES);
     static final Field RECORDS = field("records", STORED_RECORDS_TYPE, "What is stored.");
 
     public static final CommandGroup ALL = ExtensionCommands.newGroup();
     private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
 
     public static final CommandSpec CREATE_PROJECT = ALL.configure("logs.create_project", "Creates a project of logs.")
-            .takes(optional(ID), PROJECT_SETTINGS)
+            .takes(optional(ID), optional(SETTINGS))
             .answers(PROJECT_TYPE)
             .at(post("/api/v1/projects").status(201));
     public static final CommandSpec LIST_PROJECTS = ALL.read(
                     "logs.list_projects", "Lists the projects that the caller may read.")
-            .takes(
-                    optional(DELETED, ROW_CURSORS),
-                    filters(
-                            ID,
-                            NAME,
-                            DESCRIPTION,
-                            TIME_ZONE,
-                            RETENTION_MS,
-                            RETENTION_BYTES,
-                            CREATED_MS,
-                            UPDATED_MS,
-                            DELETED_MS),
-                    LIST_OPTIONS)
+            .takes(optional(DELETED, ROW_CURSORS), filters(PROJECT_TYPE), LIST_OPTIONS)
             .answers(LogFields.pageOf(PROJECT_TYPE, "The projects."))
             .at(get("/api/v1/projects"));
     public static final CommandSpec GET_PROJECT = SCOPED.read("logs.get_project", "Shows a project.")
@@ -122,7 +101,7 @@ public final class ProjectDescriptors {
             .at(get(PROJECT_PATH));
     public static final CommandSpec UPDATE_PROJECT = SCOPED.configure(
                     "logs.update_project", "Changes those settings of a project that are given.")
-            .takes(PROJECT_SETTINGS)
+            .takes(optional(SETTINGS))
             .answers(PROJECT_TYPE)
             .at(put(PROJECT_PATH));
     public static final CommandSpec DELETE_PROJECT = SCOPED.configure(

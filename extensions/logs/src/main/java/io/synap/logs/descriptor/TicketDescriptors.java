@@ -49,18 +49,11 @@ public final class TicketDescriptors {
     public static final Field TIER = string("tier", "The budget: 800, 4,000 or 10,000 tokens. The default is standard.")
             .oneOf("minimal", "standard", "full");
 
+    private static final FieldSchema TICKET_HEADER = FieldSchema.of(
+            ID, TITLE, DESCRIPTION, SEVERITY, STATUS, ANALYSIS, PATTERNS, AUTHOR, CREATED_MS, UPDATED_MS);
     private static final FieldSchema TICKET_TYPE = type(
             "Ticket",
-            ID,
-            TITLE,
-            DESCRIPTION,
-            SEVERITY,
-            STATUS,
-            ANALYSIS,
-            PATTERNS,
-            AUTHOR,
-            CREATED_MS,
-            UPDATED_MS,
+            TICKET_HEADER,
             string("link", "Its address in the console."),
             optional(map(
                     "evidence",
@@ -93,20 +86,7 @@ public final class TicketDescriptors {
             .at(post(PROJECT_PATH + "/mcp/tickets").status(201));
     public static final CommandSpec LIST_TICKETS = ALL.read(
                     "logs.list_tickets", "Lists the tickets of a project, the newest first.")
-            .takes(
-                    optional(ROW_CURSORS),
-                    filters(
-                            ID,
-                            TITLE,
-                            DESCRIPTION,
-                            SEVERITY,
-                            STATUS,
-                            ANALYSIS,
-                            PATTERNS,
-                            AUTHOR,
-                            CREATED_MS,
-                            UPDATED_MS),
-                    LIST_OPTIONS)
+            .takes(optional(ROW_CURSORS), filters(TICKET_HEADER), LIST_OPTIONS)
             .answers(LogFields.pageOf(TICKET_TYPE, "The tickets, without their evidence."))
             .at(get(PROJECT_PATH + "/mcp/tickets"));
     public static final CommandSpec GET_TICKET = ALL.read("logs.get_ticket", "Shows a ticket with its evidence.")

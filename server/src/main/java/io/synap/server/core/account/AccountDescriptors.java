@@ -38,7 +38,7 @@ public final class AccountDescriptors {
     static final Field USERNAME = string("username", "The name of the user.");
     static final Field EXPIRES_IN_SECONDS =
             integer("expires_in_seconds", "The seconds until it expires.").atLeast(1);
-    static final Field ROLES = array("roles", STRING, "The names of the user's roles.");
+    private static final Field ROLES = array("roles", STRING, "The names of the user's roles.");
     static final Field IS_ADMIN = flag("is_admin", "Whether the user may do everything.");
     static final Field ENABLED = flag("enabled", "Whether it can be used to log in.");
     static final Field RESOURCE = string(
@@ -54,21 +54,21 @@ public final class AccountDescriptors {
     static final Field NAME = string("name", "Its name.");
     static final Field ALLOWED_IPS =
             array("allowed_ips", STRING, "The addresses and networks from which the key can be used; empty for all.");
-    static final Field ID = string("id", "The id of the API key.");
+    private static final Field ID = string("id", "The id of the API key.");
     static final Field ROLE = string("role", "The name of a role.");
 
     // Members of results.
-    static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
-    static final Field EXPIRES_IN = integer("expires_in", "The seconds until it expires.");
+    private static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
+    private static final Field EXPIRES_IN = integer("expires_in", "The seconds until it expires.");
 
     // Objects, and groups of fields.
     private static final FieldSchema GRANT = type("Grant", RESOURCE, optional(ACTION, ACTIONS));
     static final Field PERMISSIONS = array("permissions", GRANT, "What is allowed.");
-    static final FieldSchema DONE = FieldSchema.of(SUCCESS, MESSAGE);
+    private static final FieldSchema DONE = FieldSchema.of(SUCCESS, MESSAGE);
     private static final FieldSchema PERMISSION = type("Permission", RESOURCE, ACTION);
     private static final Field USER_PERMISSIONS = array("permissions", PERMISSION, "What is allowed.");
-    static final FieldSchema USER_INFO = type("User", USERNAME, ROLES, IS_ADMIN, ENABLED, USER_PERMISSIONS);
-    static final FieldSchema API_KEY = type(
+    private static final FieldSchema USER_INFO = type("User", USERNAME, ROLES, IS_ADMIN, ENABLED, USER_PERMISSIONS);
+    private static final FieldSchema API_KEY = type(
             "ApiKey",
             ID,
             NAME,
@@ -80,7 +80,7 @@ public final class AccountDescriptors {
             optional(
                     string("expires_at", "The time of its expiry, in ISO 8601.").orNull(),
                     string("key", "The secret. It is shown only once.")));
-    static final FieldSchema ROLE_INFO = type(
+    private static final FieldSchema ROLE_INFO = type(
             "Role",
             NAME,
             USER_PERMISSIONS,
@@ -124,7 +124,7 @@ public final class AccountDescriptors {
             .answers(USER_INFO)
             .with(CommandTrait.SIGN_IN)
             .at(get("/auth/me").compatible());
-    static final CommandSpec AUTH_PASSWORD_COMMAND = change(
+    static final CommandSpec CHANGE_PASSWORD = change(
                     Permission.READ, "auth.password", "Changes a password. For your own, the present one is needed.")
             .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
             .answers(DONE)

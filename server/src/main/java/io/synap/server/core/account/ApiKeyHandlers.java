@@ -69,8 +69,7 @@ public final class ApiKeyHandlers {
         if (!fields.has(AccountDescriptors.EXPIRES_IN_SECONDS)) {
             return 0;
         }
-        long seconds = IntegerArguments.inRange(fields, AccountDescriptors.EXPIRES_IN_SECONDS, 0, SECONDS_MAX);
-        return seconds;
+        return IntegerArguments.inRange(fields, AccountDescriptors.EXPIRES_IN_SECONDS, 0, SECONDS_MAX);
     }
 
     private static Map<String, Object> answer(CreatedKey created) {

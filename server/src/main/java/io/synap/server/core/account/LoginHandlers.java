@@ -18,7 +18,7 @@ final class LoginHandlers {
         this.changes = accounts.changes();
         registry.add(AccountDescriptors.AUTH_LOGIN, this::login)
                 .add(AccountDescriptors.AUTH_ME, this::describe)
-                .add(AccountDescriptors.AUTH_PASSWORD_COMMAND, this::changePassword)
+                .add(AccountDescriptors.CHANGE_PASSWORD, this::changePassword)
                 .add(AccountDescriptors.AUTH_TOKEN, this::newToken);
     }
 

@@ -27,7 +27,7 @@ public final class ClusterDescriptors {
     static final Field NODE = string("node", "The name of the member.");
     static final Field TO =
             string("to", "The voter that takes over the leadership. With it, node can be absent and means the leader.");
-    static final Field GROUP = integer("group", "The number of a group of nodes.");
+    private static final Field GROUP = integer("group", "The number of a group of nodes.");
     static final Field NODES =
             string("nodes", "Members of a cluster without data, as name@host:port, separated by commas.");
     static final Field LOST = array("lost", INTEGER, "The numbers of further groups that are lost.");
@@ -35,10 +35,10 @@ public final class ClusterDescriptors {
     static final Field REPLACE = flag("replace", "Give up data that the primary does not have.");
 
     // Members of results.
-    static final Field LEADER = string("leader", "The name of the leader; empty if there is none.");
-    static final Field CHANGED = flag("changed", "False if it was so already.");
-    static final Field ROLE = string("role", "primary, replica, or loading while it has no data to serve.");
-    static final Field OPERATIONS = integer("operations", "The number of operations.");
+    private static final Field LEADER = string("leader", "The name of the leader; empty if there is none.");
+    private static final Field CHANGED = flag("changed", "False if it was so already.");
+    private static final Field ROLE = string("role", "primary, replica, or loading while it has no data to serve.");
+    private static final Field OPERATIONS = integer("operations", "The number of operations.");
     private static final Field HTTP_PORT = integer("http_port", "Its port for clients.");
     private static final Field RESP_PORT = integer("resp_port", "Its port for clients.");
     private static final Field STAGE =
@@ -46,7 +46,7 @@ public final class ClusterDescriptors {
     private static final Field SILENT_SECONDS = number("silent_seconds", "The time since the last message.");
 
     // Objects, and groups of fields.
-    static final FieldSchema MEMBER = type(
+    private static final FieldSchema MEMBER = type(
             "Member",
             string("name", "The name of the member."),
             ADDRESS.about("The address at which the members reach it."),
@@ -57,7 +57,7 @@ public final class ClusterDescriptors {
                     string("version", "The version of its server."),
                     integer("understands", "The highest feature level that it understands."),
                     array("other_limits", STRING, "Its limits that differ from those of the leader.")));
-    static final FieldSchema NODE_GROUP = type(
+    private static final FieldSchema NODE_GROUP = type(
             "NodeGroup",
             GROUP,
             LEADER,
@@ -67,7 +67,7 @@ public final class ClusterDescriptors {
                     array("leaving", INTEGER, "The shards that are moving away."),
                     integer("keys", "The number of its keys."),
                     integer("used_bytes", "The memory of its data.")));
-    static final FieldSchema PRIMARY = type(
+    private static final FieldSchema PRIMARY = type(
             "Primary",
             ADDRESS,
             HTTP_PORT,
@@ -86,7 +86,7 @@ public final class ClusterDescriptors {
             "ReplicaLag",
             field("applied", LAG, "What it has not applied."),
             field("synced", LAG, "What it does not have on disk."));
-    static final FieldSchema REPLICA = type(
+    private static final FieldSchema REPLICA = type(
             "Replica",
             string("name", "The name of the replica."),
             ADDRESS,

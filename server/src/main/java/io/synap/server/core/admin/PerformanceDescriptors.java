@@ -47,22 +47,16 @@ public final class PerformanceDescriptors {
 
     // Members of results.
     private static final Field LEVEL = string("level", "One of ok, warning, error and critical.");
-    static final Field TIME_MS = integer("time_ms", "When the figures were read.");
-    static final Field WINDOW_MS = integer("window_ms", "The time that they cover.");
-    static final Field REQUESTS =
-            integer("requests", "HTTP requests, WebSocket messages and Redis commands in the window.");
-    static final Field REQUESTS_PER_SECOND = number("requests_per_second", "How many there were in a second.");
-    static final Field FAULTS = integer("faults", "Requests that have failed because of the server.");
-    static final Field CPU_PERCENT = number("cpu_percent", "The processor time of the process; 100 is all processors.");
-    static final Field EVENT_LOOP_PERCENT =
+    private static final Field TIME_MS = integer("time_ms", "When the figures were read.");
+    private static final Field REQUESTS_PER_SECOND = number("requests_per_second", "How many there were in a second.");
+    private static final Field CPU_PERCENT =
+            number("cpu_percent", "The processor time of the process; 100 is all processors.");
+    private static final Field EVENT_LOOP_PERCENT =
             number("event_loop_percent", "The processor time of the busiest event loop.");
-    static final Field MEMORY_PERCENT =
-            number("memory_percent", "The resident memory of the process, of that of the machine or container.");
-    static final Field DATA_PERCENT = number("data_percent", "The stored data, of its limit.");
-    static final Field DISK_PERCENT = number("disk_percent", "The used part of the file system that holds the data.");
-    static final Field ERROR_RATE_PERCENT = number("error_rate_percent", "The faults, of all requests.");
-    static final Field SAMPLE_COUNT = integer("count", "How many values or operations were counted.");
-    static final Field SERIES_VALUE = VALUE.about("The value of a counter or a gauge, or the sum of a histogram.");
+    private static final Field ERROR_RATE_PERCENT = number("error_rate_percent", "The faults, of all requests.");
+    private static final Field SAMPLE_COUNT = integer("count", "How many values or operations were counted.");
+    private static final Field SERIES_VALUE =
+            VALUE.about("The value of a counter or a gauge, or the sum of a histogram.");
 
     // Objects, and groups of fields.
     private static final FieldSchema PERFORMANCE_RESOURCE = type(
@@ -84,13 +78,17 @@ public final class PerformanceDescriptors {
             string("summary", "The finding as a sentence."));
     static final Field FINDINGS =
             array("findings", PERFORMANCE_FINDING, "What is over its threshold, the worst first.");
+    private static final FieldSchema CAPACITY = FieldSchema.of(
+            number("memory_percent", "The resident memory of the process, of that of the machine or container."),
+            number("data_percent", "The stored data, of its limit."),
+            number("disk_percent", "The used part of the file system that holds the data."));
     private static final FieldSchema LOAD = FieldSchema.of(
             string("status", "One of ok, warning, error and critical."),
             TIME_MS,
-            WINDOW_MS,
-            REQUESTS,
+            integer("window_ms", "The time that they cover."),
+            integer("requests", "HTTP requests, WebSocket messages and Redis commands in the window."),
             REQUESTS_PER_SECOND,
-            FAULTS);
+            integer("faults", "Requests that have failed because of the server."));
     private static final FieldSchema PERFORMANCE_OPERATION = type(
             "PerformanceOperation",
             OPERATION,
@@ -110,19 +108,19 @@ public final class PerformanceDescriptors {
             REQUESTS_PER_SECOND,
             CPU_PERCENT,
             EVENT_LOOP_PERCENT,
-            MEMORY_PERCENT,
-            DATA_PERCENT,
-            DISK_PERCENT,
+            CAPACITY,
             ERROR_RATE_PERCENT);
-    static final FieldSchema OVERVIEW = FieldSchema.of(
+    static final FieldSchema SUMMARY =
+            LOAD.and(CPU_PERCENT, EVENT_LOOP_PERCENT, optional(CAPACITY), ERROR_RATE_PERCENT);
+    private static final FieldSchema OVERVIEW = FieldSchema.of(
             LOAD,
             RESOURCES,
             FINDINGS,
             array("operations", PERFORMANCE_OPERATION, "The operations that have run in the window."),
             array("history", PERFORMANCE_POINT, "Six points for each of the last 60 windows, the oldest first."));
-    static final FieldSchema PERFORMANCE_BASELINE =
+    private static final FieldSchema PERFORMANCE_BASELINE =
             type("PerformanceBaseline", OPERATION, MEAN_MS, string("source", "One of configured, set and captured."));
-    static final Field BASELINES = array("baselines", PERFORMANCE_BASELINE, "The baselines.");
+    private static final Field BASELINES = array("baselines", PERFORMANCE_BASELINE, "The baselines.");
     private static final FieldSchema CUSTOM_SERIES = type("CustomSeries", LABELS, SERIES_VALUE, optional(SAMPLE_COUNT));
     private static final FieldSchema CUSTOM_METRIC = type(
             "CustomMetric",
@@ -130,7 +128,7 @@ public final class PerformanceDescriptors {
             TYPE,
             HELP,
             array("series", CUSTOM_SERIES, "One for each combination of labels."));
-    static final Field METRICS = array("metrics", CUSTOM_METRIC, "The custom metrics.");
+    private static final Field METRICS = array("metrics", CUSTOM_METRIC, "The custom metrics.");
 
     // These routes have handlers of their own.
     public static final Route REPORT_ROUTE = get("/api/v1/performance/report")

@@ -31,19 +31,8 @@ import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
-import static io.synap.server.core.admin.PerformanceDescriptors.CPU_PERCENT;
-import static io.synap.server.core.admin.PerformanceDescriptors.DATA_PERCENT;
-import static io.synap.server.core.admin.PerformanceDescriptors.DISK_PERCENT;
-import static io.synap.server.core.admin.PerformanceDescriptors.ERROR_RATE_PERCENT;
-import static io.synap.server.core.admin.PerformanceDescriptors.EVENT_LOOP_PERCENT;
-import static io.synap.server.core.admin.PerformanceDescriptors.FAULTS;
 import static io.synap.server.core.admin.PerformanceDescriptors.FINDINGS;
-import static io.synap.server.core.admin.PerformanceDescriptors.MEMORY_PERCENT;
-import static io.synap.server.core.admin.PerformanceDescriptors.REQUESTS;
-import static io.synap.server.core.admin.PerformanceDescriptors.REQUESTS_PER_SECOND;
 import static io.synap.server.core.admin.PerformanceDescriptors.RESOURCES;
-import static io.synap.server.core.admin.PerformanceDescriptors.TIME_MS;
-import static io.synap.server.core.admin.PerformanceDescriptors.WINDOW_MS;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
@@ -81,13 +70,13 @@ public final class ServerDescriptors {
     public static final Field COLLAPSED = flag("collapsed", "Also answer with collapsed stacks.");
 
     // Members of results.
-    static final Field REQUEST_ID = string("request_id", "The id of the request, which the client can choose.");
+    private static final Field REQUEST_ID = string("request_id", "The id of the request, which the client can choose.");
     private static final Field ADDR = string("addr", "The address of the client.");
-    static final Field STATUS = string("status", "The state of the server.");
-    static final Field REASON = string("reason", "Why it is not ready, or what needs attention.");
+    private static final Field STATUS = string("status", "The state of the server.");
+    private static final Field REASON = string("reason", "Why it is not ready, or what needs attention.");
 
     // Objects, and groups of fields.
-    static final FieldSchema COMMAND = type(
+    private static final FieldSchema COMMAND = type(
             "Command",
             string(
                     "command",
@@ -105,7 +94,7 @@ public final class ServerDescriptors {
                     DurabilityRequirement.DISK,
                     DurabilityRequirement.REPLICAS,
                     integer("replicas_timeout_ms", "How long the response waits for replicas.")));
-    static final FieldSchema OPERATION_RESULT = FieldSchema.of(
+    private static final FieldSchema OPERATION_RESULT = FieldSchema.of(
             SUCCESS,
             optional(NAME),
             MESSAGE,
@@ -121,8 +110,8 @@ public final class ServerDescriptors {
                     string("allowed", "Which values it can have."),
                     string("description", "What it does."),
                     flag("applied", "False if the change needs a restart.")));
-    static final Field SETTINGS = array("settings", SETTING, "The settings.");
-    static final FieldSchema SLOW_COMMAND = type(
+    private static final Field SETTINGS = array("settings", SETTING, "The settings.");
+    private static final FieldSchema SLOW_COMMAND = type(
             "SlowCommand",
             ID.about("The number of the entry."),
             integer("timestamp", "The time of the command."),
@@ -130,7 +119,7 @@ public final class ServerDescriptors {
             array("arguments", STRING, "The command and its arguments."),
             ADDR,
             NAME.about("The name of the client."));
-    static final FieldSchema CLIENT = type(
+    private static final FieldSchema CLIENT = type(
             "Client",
             string("protocol", "The protocol of the connection."),
             ID,
@@ -143,7 +132,7 @@ public final class ServerDescriptors {
                     flag("events", "Whether it receives server-sent events."),
                     NAME,
                     string("cmd", "Its last command.")));
-    static final FieldSchema PROFILED_METHOD = type(
+    private static final FieldSchema PROFILED_METHOD = type(
             "ProfiledMethod",
             string("method", "Its class and its name; for an allocation, new and the type."),
             number("self_percent", "The share of the stacks that end in it."),
@@ -193,15 +182,7 @@ public final class ServerDescriptors {
             .about("The main figures of the performance monitor.")
             .answers(
                     STATUS,
-                    TIME_MS,
-                    WINDOW_MS,
-                    REQUESTS,
-                    REQUESTS_PER_SECOND,
-                    FAULTS,
-                    CPU_PERCENT,
-                    EVENT_LOOP_PERCENT,
-                    optional(MEMORY_PERCENT, DATA_PERCENT, DISK_PERCENT),
-                    ERROR_RATE_PERCENT,
+                    PerformanceDescriptors.SUMMARY,
                     integer("finding_count", "How many resources and operations are over their thresholds."));
 
     public static final Route COMMAND_ROUTE = post("/api/v1/command")

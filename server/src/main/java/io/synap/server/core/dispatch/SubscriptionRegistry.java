@@ -115,8 +115,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
         if (!arguments.has(CommonFields.CREDIT)) {
             return ConnectionEventSink.UNBOUNDED;
         }
-        long credit = IntegerArguments.inRange(arguments, CommonFields.CREDIT);
-        return credit;
+        return IntegerArguments.inRange(arguments, CommonFields.CREDIT);
     }
 
     @Override

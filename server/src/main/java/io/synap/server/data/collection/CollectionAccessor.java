@@ -3,10 +3,10 @@ package io.synap.server.data.collection;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -120,10 +120,7 @@ public final class CollectionAccessor {
     public static OperationOutcome write(RespCommandContext request, KeyspaceEventType event, long operation) {
         request.access().event(event);
         OperationOutcome outcome = request.access().write(operation, ShardAccessor.noSink());
-        ErrorCode rejection = outcome.rejection();
-        if (rejection != null) {
-            throw new SynapException(rejection);
-        }
+        OperationOutcomes.checked(outcome);
         return outcome;
     }
 }

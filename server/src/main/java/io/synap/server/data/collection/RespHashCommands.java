@@ -30,6 +30,7 @@ final class RespHashCommands {
     }
 
     void register(RespCommandTable table) {
+        RespCommandTable onKey = table.decorated((_, handler) -> locked(1, handler));
         table.add(HashDescriptors.HSET, request -> request.reply().integer(set(request, 0)));
         table.add(
                 HashDescriptors.HSETNX,
@@ -39,32 +40,26 @@ final class RespHashCommands {
             request.reply().ok();
         });
         table.add(HashDescriptors.HDEL, request -> keys.remove(request, HASH, KeyspaceEventType.HDEL));
-        table.add(HashDescriptors.HINCRBY, locked(1, this::increment));
-        table.add(HashDescriptors.HINCRBYFLOAT, locked(1, this::incrementFloat));
-        table.add(HashDescriptors.HGET, locked(1, request -> value(request, read(request), 2)));
-        table.add(HashDescriptors.HMGET, locked(1, this::values));
-        table.add(
-                HashDescriptors.HEXISTS,
-                locked(1, request -> request.reply().integer(find(request, read(request), 2))));
-        table.add(HashDescriptors.HSTRLEN, locked(1, this::length));
-        table.add(
+        onKey.add(HashDescriptors.HINCRBY, this::increment);
+        onKey.add(HashDescriptors.HINCRBYFLOAT, this::incrementFloat);
+        onKey.add(HashDescriptors.HGET, request -> value(request, read(request), 2));
+        onKey.add(HashDescriptors.HMGET, this::values);
+        onKey.add(HashDescriptors.HEXISTS, request -> request.reply().integer(find(request, read(request), 2)));
+        onKey.add(HashDescriptors.HSTRLEN, this::length);
+        onKey.add(
                 HashDescriptors.HLEN,
-                locked(1, request -> request.reply().integer(read(request).size())));
-        table.add(HashDescriptors.HGETALL, locked(1, this::all));
-        table.add(HashDescriptors.HKEYS, locked(1, request -> each(request, ItemReplyFormat.MEMBER)));
-        table.add(HashDescriptors.HVALS, locked(1, request -> each(request, ItemReplyFormat.VALUE)));
-        table.add(
+                request -> request.reply().integer(read(request).size()));
+        onKey.add(HashDescriptors.HGETALL, this::all);
+        onKey.add(HashDescriptors.HKEYS, request -> each(request, ItemReplyFormat.MEMBER));
+        onKey.add(HashDescriptors.HVALS, request -> each(request, ItemReplyFormat.VALUE));
+        onKey.add(
                 HashDescriptors.HRANDFIELD,
-                locked(
-                        1,
-                        request -> RespRandomMemberCommand.execute(
-                                keys, request, HASH, "WITHVALUES", ItemReplyFormat.FIELD_AND_VALUE)));
-        table.add(
+                request -> RespRandomMemberCommand.execute(
+                        keys, request, HASH, "WITHVALUES", ItemReplyFormat.FIELD_AND_VALUE));
+        onKey.add(
                 HashDescriptors.HSCAN,
-                locked(
-                        1,
-                        request -> RespCollectionScanCommand.execute(
-                                keys, request, HASH, "NOVALUES", ItemReplyFormat.FIELD_AND_VALUE)));
+                request -> RespCollectionScanCommand.execute(
+                        keys, request, HASH, "NOVALUES", ItemReplyFormat.FIELD_AND_VALUE));
     }
 
     private CollectionCursor read(RespCommandContext request) {

@@ -23,6 +23,7 @@ final class RespSetCommands {
     }
 
     void register(RespCommandTable table) {
+        RespCommandTable onKey = table.decorated((_, handler) -> locked(1, handler));
         RespCommandHandler pop = locked(1, this::pop);
         table.add(SetDescriptors.SADD, this::add);
         table.add(SetDescriptors.SREM, request -> keys.remove(request, SET, KeyspaceEventType.SREM));
@@ -32,22 +33,18 @@ final class RespSetCommands {
                 pop.execute(request);
             }
         });
-        table.add(
+        onKey.add(
                 SetDescriptors.SCARD,
-                locked(1, request -> request.reply().integer(read(request).size())));
-        table.add(
-                SetDescriptors.SISMEMBER,
-                locked(1, request -> request.reply().integer(find(request, read(request), 2))));
-        table.add(SetDescriptors.SMISMEMBER, locked(1, this::areMembers));
-        table.add(SetDescriptors.SMEMBERS, locked(1, request -> all(request, read(request))));
-        table.add(
+                request -> request.reply().integer(read(request).size()));
+        onKey.add(SetDescriptors.SISMEMBER, request -> request.reply().integer(find(request, read(request), 2)));
+        onKey.add(SetDescriptors.SMISMEMBER, this::areMembers);
+        onKey.add(SetDescriptors.SMEMBERS, request -> all(request, read(request)));
+        onKey.add(
                 SetDescriptors.SRANDMEMBER,
-                locked(1, request -> RespRandomMemberCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER)));
-        table.add(
+                request -> RespRandomMemberCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER));
+        onKey.add(
                 SetDescriptors.SSCAN,
-                locked(
-                        1,
-                        request -> RespCollectionScanCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER)));
+                request -> RespCollectionScanCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER));
         addAlgebra(table, RespSetAlgebraCommand.Kind.SINTER, SetDescriptors.SINTER, SetDescriptors.SINTERSTORE);
         addAlgebra(table, RespSetAlgebraCommand.Kind.SUNION, SetDescriptors.SUNION, SetDescriptors.SUNIONSTORE);
         addAlgebra(table, RespSetAlgebraCommand.Kind.SDIFF, SetDescriptors.SDIFF, SetDescriptors.SDIFFSTORE);

@@ -37,7 +37,7 @@ public final class ChangeFeedDescriptors {
             integer("from_version", "Start after this version. Then keys must be one key without wildcards.");
     static final FieldSchema FEED_QUERY = optional(FEED_CURSOR, FAMILY, MATCH);
     static final FieldSchema WATCH_QUERY = FieldSchema.of(KEYS, optional(CURSOR, FROM_VERSION));
-    static final FieldSchema CHANGE = type(
+    private static final FieldSchema CHANGE = type(
             "Change",
             string("family", "The kind of data.").oneOf("kv", "queue", "stream", "topic", "system"),
             string("operation", "What has happened, such as set, del, published or appended."),

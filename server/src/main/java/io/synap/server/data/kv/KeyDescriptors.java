@@ -21,8 +21,6 @@ import static io.synap.server.data.kv.KvFields.CONFIRM;
 import static io.synap.server.data.kv.KvFields.DEADLINE;
 import static io.synap.server.data.kv.KvFields.DEL_IF_VERSION;
 import static io.synap.server.data.kv.KvFields.DESTINATION;
-import static io.synap.server.data.kv.KvFields.EXPIRES_AT;
-import static io.synap.server.data.kv.KvFields.EXPIRES_AT_MS;
 import static io.synap.server.data.kv.KvFields.EXPIRE_AT;
 import static io.synap.server.data.kv.KvFields.EXPIRE_AT_MS;
 import static io.synap.server.data.kv.KvFields.FLUSHED;
@@ -34,8 +32,6 @@ import static io.synap.server.data.kv.KvFields.LT;
 import static io.synap.server.data.kv.KvFields.MOVED;
 import static io.synap.server.data.kv.KvFields.NX;
 import static io.synap.server.data.kv.KvFields.PATTERN;
-import static io.synap.server.data.kv.KvFields.REMAINING_MS;
-import static io.synap.server.data.kv.KvFields.REMAINING_SECONDS;
 import static io.synap.server.data.kv.KvFields.REMAINING_TIME;
 import static io.synap.server.data.kv.KvFields.RENAME_NX;
 import static io.synap.server.data.kv.KvFields.REPLACE;
@@ -95,7 +91,7 @@ public final class KeyDescriptors {
 
     static final Route TTL_ROUTE = get("/api/v1/kv/{key}/ttl")
             .about("Return the remaining time to live of a key; null if it has no deadline.")
-            .answers(REMAINING_SECONDS, REMAINING_MS, EXPIRES_AT, EXPIRES_AT_MS);
+            .answers(KvFields.EXPIRY_TIMES);
 
     static final Route PERSIST_ROUTE = post("/api/v1/kv/{key}/persist")
             .about("Remove the deadline of a key.")

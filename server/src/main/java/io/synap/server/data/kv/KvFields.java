@@ -35,7 +35,7 @@ final class KvFields {
     static final Field RAW = flag("raw", "The body is the value itself, whatever its media type.");
     static final Field VALUE_BASE64 = string("value_base64", "The value as base64, in place of value.");
     static final Field TTL_MS = integer("ttl_ms", "The time to live in milliseconds.");
-    static final Field VALUE =
+    private static final Field VALUE =
             any("value", "The value. A string is stored as its text, other JSON as compact JSON text.");
     static final Field TTL = integer("ttl", "The time to live in seconds.");
     static final Field EXPIRE_AT = integer("expire_at", "The time of expiry, in seconds since 1970.");
@@ -95,14 +95,6 @@ final class KvFields {
     static final Field VALUE_TYPE = TYPE.about("The type of the value, or none if the key is absent.");
     static final Field RESULT = flag("result", "Whether the expiry has changed.");
     static final Field APPLIED = flag("applied", "Whether the expiry has changed.");
-    static final Field REMAINING_SECONDS =
-            integer("ttl", "The remaining seconds.").orNull();
-    static final Field REMAINING_MS =
-            integer("ttl_ms", "The remaining milliseconds.").orNull();
-    static final Field EXPIRES_AT =
-            integer("expire_at", "The time of expiry, in seconds since 1970.").orNull();
-    static final Field EXPIRES_AT_MS =
-            integer("expire_at_ms", "The time of expiry.").orNull();
     static final Field SCAN_KEYS = KEYS.about("The keys of this page.");
     static final Field FLUSHED = integer("flushed", "The number of deleted keys.");
 
@@ -148,8 +140,12 @@ final class KvFields {
             optional(string("value_text", "The sum as text, if a double cannot hold it.")),
             VERSION);
     static final FieldSchema MOVED = FieldSchema.of(SUCCESS, SOURCE_KEY, DESTINATION);
-    static final FieldSchema REMAINING_TIME =
-            FieldSchema.of(REMAINING_SECONDS, REMAINING_MS, EXPIRES_AT, EXPIRES_AT_MS, EXISTS);
+    static final FieldSchema EXPIRY_TIMES = FieldSchema.of(
+            integer("ttl", "The remaining seconds.").orNull(),
+            integer("ttl_ms", "The remaining milliseconds.").orNull(),
+            integer("expire_at", "The time of expiry, in seconds since 1970.").orNull(),
+            integer("expire_at_ms", "The time of expiry.").orNull());
+    static final FieldSchema REMAINING_TIME = FieldSchema.of(EXPIRY_TIMES, EXISTS);
     static final FieldSchema KEY_INFO =
             type("KeyInfo", optional(KEY, KEY_BASE64, ENCODING), VERSION, LENGTH, optional(VALUE_TYPE, EXPIRE_AT_MS));
     private static final FieldSchema KEY_OPERATIONS = type(

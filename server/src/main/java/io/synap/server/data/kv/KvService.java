@@ -12,6 +12,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 
@@ -153,10 +154,7 @@ public final class KvService {
         RawMemory.copy(key.address(), at, length);
         RawMemory.putLong(at + length, limit.capacityNanos());
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
-        ErrorCode rejection = outcome.rejection();
-        if (rejection != null) {
-            throw new SynapException(rejection);
-        }
+        OperationOutcomes.checked(outcome);
         return limit.taken(outcome.done() || quantity == 0, quantity, outcome.number());
     }
 

@@ -1,5 +1,7 @@
 package io.synap.server.data.kv;
 
+import static io.synap.server.core.dispatch.OperationOutcomes.checked;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
@@ -290,13 +292,5 @@ public final class KvServiceAdapter {
         oldPresent = true;
         int length = KeyValueEntry.valueLength(entry);
         KeyValueEntry.copyValue(entry, 0, length, old.reserve(length));
-    }
-
-    private static OperationOutcome checked(OperationOutcome outcome) {
-        ErrorCode rejection = outcome.rejection();
-        if (rejection != null) {
-            throw new SynapException(rejection);
-        }
-        return outcome;
     }
 }

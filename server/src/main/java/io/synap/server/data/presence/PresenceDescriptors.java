@@ -30,13 +30,13 @@ public final class PresenceDescriptors {
     static final Field MEMBER = string("member", "The name of the member.");
     static final Field INFO = any("info", "What the member has said about itself.");
     static final Field WATCH = flag("watch", "Whether to receive joins and leaves.");
-    static final FieldSchema PRESENT_MEMBER = type(
+    private static final FieldSchema PRESENT_MEMBER = type(
             "PresentMember",
             MEMBER,
             optional(INFO),
             integer("connections", "The number of its connections."),
             integer("since", "When it joined."));
-    static final FieldSchema PRESENCE_PAGE = type("PresencePage", PAGE, ROOM);
+    private static final FieldSchema PRESENCE_PAGE = type("PresencePage", PAGE, ROOM);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.PRESENCE);
 

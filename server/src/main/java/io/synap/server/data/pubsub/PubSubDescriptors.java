@@ -66,9 +66,9 @@ public final class PubSubDescriptors {
                     TOPICS.about("Its channels and patterns."),
                     integer("subscription_count", "The number of subscriptions."),
                     integer("unsubscribed", "The number of subscriptions.")));
-    static final FieldSchema BARE_RESULT =
+    private static final FieldSchema BARE_RESULT =
             ofValue(SUBSCRIBER, "The subscriber, or the number of subscriptions that have ended.");
-    static final FieldSchema CHANNEL_INFO = type(
+    private static final FieldSchema CHANNEL_INFO = type(
             "Channel",
             optional(CHANNEL, string("channel_base64", "The name as base64, if it is not UTF-8."), ENCODING),
             integer("subscriptions", "The number of subscriptions."));
@@ -109,16 +109,13 @@ public final class PubSubDescriptors {
                     .compatible()
                     .about("End a registered subscriber's topics, or all of them.")
                     .reads(optional(SUBSCRIBER_ID, TOPICS)));
-    static final CommandSpec PSUBSCRIBE =
-            redis(Permission.READ, "PSUBSCRIBE", -2, "Subscribes to patterns of channels.");
-    static final CommandSpec PUNSUBSCRIBE =
-            redis(Permission.READ, "PUNSUBSCRIBE", -1, "Ends subscriptions to patterns.");
+    static final CommandSpec PSUBSCRIBE = subscription("PSUBSCRIBE", -2, "Subscribes to patterns of channels.");
+    static final CommandSpec PUNSUBSCRIBE = subscription("PUNSUBSCRIBE", -1, "Ends subscriptions to patterns.");
     static final CommandSpec SPUBLISH = ALL.other(
                     Permission.WRITE, "pubsub.spublish", "Publishes a message to a shard channel.")
             .redisOnly("SPUBLISH", 3, KeySpec.NONE, CommandFlag.PUBSUB, LOADING, STALE, FAST);
-    static final CommandSpec SSUBSCRIBE = redis(Permission.READ, "SSUBSCRIBE", -2, "Subscribes to shard channels.");
-    static final CommandSpec SUNSUBSCRIBE =
-            redis(Permission.READ, "SUNSUBSCRIBE", -1, "Ends subscriptions to shard channels.");
+    static final CommandSpec SSUBSCRIBE = subscription("SSUBSCRIBE", -2, "Subscribes to shard channels.");
+    static final CommandSpec SUNSUBSCRIBE = subscription("SUNSUBSCRIBE", -1, "Ends subscriptions to shard channels.");
     static final CommandSpec PUBSUB = ALL.other(
                     Permission.READ, "pubsub.pubsub", "Reports on channels and subscriptions.")
             .redisOnly("PUBSUB", -2, KeySpec.NONE);
@@ -150,8 +147,8 @@ public final class PubSubDescriptors {
 
     private PubSubDescriptors() {}
 
-    private static CommandSpec redis(Permission permission, String name, int arity, String summary) {
-        return ALL.other(permission, "pubsub." + name.toLowerCase(Locale.ROOT), summary)
+    private static CommandSpec subscription(String name, int arity, String summary) {
+        return ALL.other(Permission.READ, "pubsub." + name.toLowerCase(Locale.ROOT), summary)
                 .redisOnly(name, arity, KeySpec.NONE, CommandFlag.PUBSUB, NOSCRIPT, LOADING, STALE);
     }
 }

@@ -12,9 +12,9 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandHandler;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.core.value.ResultEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -132,7 +132,7 @@ final class QueueAckHandlers {
         call.name(1, name, names);
         add.accept(receipt.parse(name));
         store.ensureLogCapacityForOperation();
-        OperationOutcome outcome = QueueServiceAdapter.checked(store.commands().settle());
+        OperationOutcome outcome = OperationOutcomes.checked(store.commands().settle());
         ErrorCode refused = outcome.itemError(0);
         if (refused != null) {
             throw new SynapException(refused);
@@ -149,25 +149,10 @@ final class QueueAckHandlers {
             receipts.add(text);
         }
         store.ensureLogCapacityForOperation();
-        write(call.out(), receipts, QueueServiceAdapter.checked(store.commands().settle()));
-    }
-
-    private static void write(ResultEncoder out, List<String> receipts, OperationOutcome outcome) {
-        int done = 0;
-        out.beginObject().name("results").beginArray();
-        for (int i = 0; i < outcome.count(); i++) {
-            ErrorCode refused = outcome.itemError(i);
-            out.beginObject().name("receipt").text(receipts.get(i));
-            out.name("success").flag(refused == null);
-            if (refused == null) {
-                done++;
-            } else {
-                out.name("code").text(refused.name()).name("error").text(refused.message());
-            }
-            out.endObject();
-        }
-        out.endArray();
-        out.name("done").number(done).name("refused").number(outcome.count() - (long) done);
-        out.endObject();
+        OperationOutcomes.writeItems(
+                call.out(),
+                "receipt",
+                receipts,
+                OperationOutcomes.checked(store.commands().settle()));
     }
 }

@@ -11,6 +11,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -90,7 +91,7 @@ final class QueueAdminHandlers {
         store.ensureLogCapacity(CHANGE_BYTES);
         OperationOutcome outcome =
                 store.commands().configure(store.queue, mode, QueueSettingsJsonParser.read(settings));
-        return QueueServiceAdapter.checked(outcome).number() == 1;
+        return OperationOutcomes.checked(outcome).number() == 1;
     }
 
     static void writeName(ResultEncoder out, String field, NativeRange name) {
@@ -108,7 +109,7 @@ final class QueueAdminHandlers {
         store.ensureLogCapacity(0);
         OperationOutcome outcome = store.commands().delete(store.queue, call.isForced());
         boolean deleted = !QueueServiceAdapter.isAbsent(outcome.rejection(), call);
-        long messages = deleted ? QueueServiceAdapter.checked(outcome).number() : 0;
+        long messages = deleted ? OperationOutcomes.checked(outcome).number() : 0;
         ResultEncoder out = call.out().beginObject().name("success").flag(deleted);
         out.name("deleted").flag(deleted);
         writeName(out, "queue", store.queue);
@@ -135,7 +136,7 @@ final class QueueAdminHandlers {
     private void purge(CommandCall call, Scope scope) {
         store.readQueue(call);
         store.ensureLogCapacity(0);
-        long purged = QueueServiceAdapter.checked(store.commands().purge(store.queue, scope))
+        long purged = OperationOutcomes.checked(store.commands().purge(store.queue, scope))
                 .number();
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("purged").number(purged).endObject();
@@ -146,7 +147,7 @@ final class QueueAdminHandlers {
         call.payload();
         store.readQueue(call);
         store.ensureLogCapacity(CHANGE_BYTES);
-        QueueServiceAdapter.checked(store.commands().pause(store.queue, paused));
+        OperationOutcomes.checked(store.commands().pause(store.queue, paused));
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("paused").flag(paused).endObject();
     }

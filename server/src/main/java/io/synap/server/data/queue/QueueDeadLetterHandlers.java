@@ -12,6 +12,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -116,7 +117,7 @@ final class QueueDeadLetterHandlers {
         }
         OperationRequester by = call.checkedRequester();
         store.ensureLogCapacity(REDRIVE_BYTES);
-        OperationOutcome outcome = QueueServiceAdapter.checked(commands.redriveMatching(
+        OperationOutcome outcome = OperationOutcomes.checked(commands.redriveMatching(
                 store.queue,
                 filter.reason(),
                 error.set(filter.error()),
@@ -147,7 +148,7 @@ final class QueueDeadLetterHandlers {
     private void stopRedrive(CommandCall call) {
         store.readQueue(call);
         store.ensureLogCapacity(0);
-        OperationOutcome outcome = QueueServiceAdapter.checked(store.commands().endRedrive(store.queue));
+        OperationOutcome outcome = OperationOutcomes.checked(store.commands().endRedrive(store.queue));
         call.out().beginObject().name("stopped").flag(outcome.number() == 1).endObject();
     }
 

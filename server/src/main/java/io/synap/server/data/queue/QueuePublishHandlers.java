@@ -5,6 +5,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.tracing.Tracing;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -52,7 +53,7 @@ final class QueuePublishHandlers {
             add(fields);
         }
         store.ensureLogCapacityForOperation();
-        OperationOutcome outcome = QueueServiceAdapter.checked(commands.publish());
+        OperationOutcome outcome = OperationOutcomes.checked(commands.publish());
         ResultEncoder out = call.out();
         if (!several) {
             write(out, outcome, 0);

@@ -1,6 +1,5 @@
 package io.synap.server.data.queue;
 
-import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
@@ -99,14 +98,5 @@ final class QueueServiceAdapter {
     /** Whether the queue does not exist and the client expects an empty result instead of an error. */
     static boolean isAbsent(@Nullable ErrorCode rejection, CommandCall call) {
         return rejection == ErrorCode.QUEUE_NOT_FOUND && call.answersAbsence();
-    }
-
-    /** Returns the outcome, or throws its rejection. */
-    static OperationOutcome checked(OperationOutcome outcome) {
-        ErrorCode rejection = outcome.rejection();
-        if (rejection != null) {
-            throw new SynapException(rejection);
-        }
-        return outcome;
     }
 }

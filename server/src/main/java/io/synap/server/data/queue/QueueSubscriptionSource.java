@@ -57,7 +57,7 @@ final class QueueSubscriptionSource {
             throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
         }
         long prefetchMax = QueueFields.SUBSCRIPTION_PREFETCH.max();
-        int prefetch = count(
+        int prefetch = (int) IntegerArguments.inRange(
                 arguments,
                 QueueFields.SUBSCRIPTION_PREFETCH,
                 arguments.has(CommonFields.CREDIT) ? prefetchMax : PREFETCH_DEFAULT);

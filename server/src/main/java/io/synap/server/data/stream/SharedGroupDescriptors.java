@@ -105,11 +105,11 @@ public final class SharedGroupDescriptors {
     // Members of results.
     public static final Field LAG = integer("lag", "The number of events that the group has yet to read.");
     private static final Field PENDING = integer("pending", "The number of events that are delivered and not done.");
-    static final Field STATE = string("state", "The state of the delivery or the group.");
+    private static final Field STATE = string("state", "The state of the delivery or the group.");
     public static final Field MEMBER_COUNT = integer("member_count", "The number of members.");
-    public static final Field COMMITTED_PARTITIONS =
+    private static final Field COMMITTED_PARTITIONS =
             integer("committed_partitions", "The number of partitions with a committed offset.");
-    public static final Field LAST_REBALANCE_SECS = integer(
+    private static final Field LAST_REBALANCE_SECS = integer(
                     "last_rebalance_secs", "The seconds since the generation began.")
             .orNull();
     public static final Field PARTITIONS = array("partitions", INTEGER, "The partitions of the member.");
@@ -126,15 +126,14 @@ public final class SharedGroupDescriptors {
             integer("next_offset", "The offset that the next event gets.").orNull();
     public static final Field PARTITION_LAG = integer("lag", "The number of events that the group has yet to read.")
             .orNull();
-    static final Field DELIVERED_TO =
+    private static final Field DELIVERED_TO =
             string("consumer", "The consumer of the delivery.").orNull();
-    static final Field HANDED_OUT_AT = integer("handed_out_at", "The time of the last delivery.");
-    static final Field DIED_AT = integer("died_at", "When it became a dead letter.");
-    static final Field LAST_ERROR =
+    private static final Field DIED_AT = integer("died_at", "When it became a dead letter.");
+    private static final Field LAST_ERROR =
             string("last_error", "The error of the last failed delivery.").orNull();
 
     // Objects, and groups of fields.
-    static final FieldSchema SHARED_GROUP_SETTINGS = type(
+    private static final FieldSchema SHARED_GROUP_SETTINGS = type(
             "SharedGroupSettings",
             LEASE_MS,
             MAX_DELIVERIES,
@@ -152,16 +151,27 @@ public final class SharedGroupDescriptors {
             integer("session_expires_at", "When the member is removed unless it sends a heartbeat."),
             PARTITIONS,
             optional(MEMBER_EPOCH, REVOKED));
-    public static final Field MEMBERS = array("members", GROUP_MEMBER, "The members.");
+    private static final Field MEMBERS = array("members", GROUP_MEMBER, "The members.");
     public static final FieldSchema PARTITION_PROGRESS = type(
             "PartitionProgress",
             PARTITION_ID,
             optional(string("member_id", "The member that has the partition.").orNull()),
             COMMITTED_OFFSET,
             optional(FIRST_OFFSET, END_OFFSET, PARTITION_LAG));
-    public static final Field STATS_PARTITIONS =
+    private static final Field STATS_PARTITIONS =
             array("partitions", PARTITION_PROGRESS, "The progress in each partition.");
-    static final FieldSchema ROOM_GROUP = type(
+    public static final FieldSchema EXCLUSIVE_GROUP = FieldSchema.of(
+            STRATEGY,
+            SESSION_TIMEOUT_MS,
+            GENERATION,
+            MEMBER_COUNT,
+            PARTITION_COUNT,
+            COMMITTED_PARTITIONS,
+            LAST_REBALANCE_SECS,
+            CREATED_AT,
+            MEMBERS,
+            STATS_PARTITIONS);
+    private static final FieldSchema ROOM_GROUP = type(
             "RoomGroup",
             GROUP,
             ROOM,
@@ -178,17 +188,8 @@ public final class SharedGroupDescriptors {
                     map("counts", INTEGER, "How often each thing has happened since the group was created."),
                     field("settings", SHARED_GROUP_SETTINGS, "The settings of a shared group."),
                     STATE,
-                    STRATEGY,
-                    SESSION_TIMEOUT_MS,
-                    GENERATION,
-                    MEMBER_COUNT,
-                    PARTITION_COUNT,
-                    COMMITTED_PARTITIONS,
-                    LAST_REBALANCE_SECS,
-                    CREATED_AT,
-                    MEMBERS,
-                    STATS_PARTITIONS));
-    static final FieldSchema DELIVERY = type(
+                    EXCLUSIVE_GROUP));
+    private static final FieldSchema DELIVERY = type(
             "Delivery",
             RECEIPT,
             DELIVERY_COUNT,
@@ -200,20 +201,22 @@ public final class SharedGroupDescriptors {
             integer("ended_at", "When the delivery ended."),
             string("how", "How it ended, such as rejected."),
             DELIVERED_TO);
-    static final Field HISTORY = array("history", DELIVERY_HISTORY, "How its last deliveries ended.");
-    private static final FieldSchema PENDING_EVENT = type(
-            "PendingEvent",
+    private static final Field HISTORY = array("history", DELIVERY_HISTORY, "How its last deliveries ended.");
+    private static final FieldSchema LAST_DELIVERY = FieldSchema.of(
             OFFSET,
             STREAM_ID,
             RECEIPT,
             STATE,
             DELIVERED_TO,
             DELIVERY_COUNT,
-            HANDED_OUT_AT,
+            integer("handed_out_at", "The time of the last delivery."));
+    private static final FieldSchema PENDING_EVENT = type(
+            "PendingEvent",
+            LAST_DELIVERY,
             optional(integer("deadline", "The end of the lease or the delay.").orNull(), DEATH_REASON, DIED_AT),
             LAST_ERROR,
             HISTORY);
-    static final Field PENDING_EVENTS = array("data", PENDING_EVENT, "The events.");
+    private static final Field PENDING_EVENTS = array("data", PENDING_EVENT, "The events.");
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
     private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, ROOM);
@@ -298,18 +301,7 @@ public final class SharedGroupDescriptors {
             .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
     public static final CommandSpec DEADGET = ON_GROUP.read("stream.deadget", "Returns a dead letter of a group.")
             .takes(OFFSET)
-            .answers(
-                    OFFSET,
-                    STREAM_ID,
-                    RECEIPT,
-                    STATE,
-                    DELIVERED_TO,
-                    DELIVERY_COUNT,
-                    HANDED_OUT_AT,
-                    DEATH_REASON,
-                    DIED_AT,
-                    LAST_ERROR,
-                    HISTORY)
+            .answers(LAST_DELIVERY, DEATH_REASON, DIED_AT, LAST_ERROR, HISTORY)
             .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
     public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Delivers dead letters again.")
             .counts(RateLimitClass.EXPENSIVE)

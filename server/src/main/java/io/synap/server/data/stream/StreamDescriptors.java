@@ -142,8 +142,8 @@ public final class StreamDescriptors {
             CREATE,
             flag("presence", "For server-sent events: also send joins and leaves."),
             string("member", "For server-sent events: join the room with this name."));
-    static final FieldSchema APPENDED_EVENT = type("AppendedEvent", ID, STREAM_ID, OFFSET);
-    static final Field APPENDED_EVENTS = array("events", APPENDED_EVENT, "One item for each event.");
+    private static final FieldSchema APPENDED_EVENT = type("AppendedEvent", ID, STREAM_ID, OFFSET);
+    private static final Field APPENDED_EVENTS = array("events", APPENDED_EVENT, "One item for each event.");
     private static final FieldSchema EVENT_FIELD = type(
             "EventField",
             optional(
@@ -165,7 +165,7 @@ public final class StreamDescriptors {
             "FoundEvent",
             STORED_EVENT,
             optional(integer("depth", "For a descendant: 1 if the event has caused it directly, and so on.")));
-    static final Field FOUND_EVENTS = array("data", FOUND_EVENT, "The events.");
+    private static final Field FOUND_EVENTS = array("data", FOUND_EVENT, "The events.");
     private static final FieldSchema EVENT_PAGE = type(
             "EventPage",
             PAGE_LIMIT,
@@ -175,8 +175,8 @@ public final class StreamDescriptors {
                     flag("more", "Whether further events follow."),
                     string("cursor", "The cursor for the next page of a search; null on the last one.")
                             .orNull()));
-    static final Field EVENT_PAGE_METADATA = field("metadata", EVENT_PAGE, "The position of this page.");
-    static final FieldSchema ROOM_INFO = type(
+    private static final Field EVENT_PAGE_METADATA = field("metadata", EVENT_PAGE, "The position of this page.");
+    private static final FieldSchema ROOM_INFO = type(
             "Room",
             ROOM,
             EPOCH,

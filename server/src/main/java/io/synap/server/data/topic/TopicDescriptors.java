@@ -22,12 +22,9 @@ import static io.synap.protocol.command.Route.delete;
 import static io.synap.protocol.command.Route.get;
 import static io.synap.protocol.command.Route.post;
 import static io.synap.server.data.stream.SharedGroupDescriptors.COMMITTED_OFFSET;
-import static io.synap.server.data.stream.SharedGroupDescriptors.COMMITTED_PARTITIONS;
 import static io.synap.server.data.stream.SharedGroupDescriptors.END_OFFSET;
 import static io.synap.server.data.stream.SharedGroupDescriptors.FIRST_OFFSET;
 import static io.synap.server.data.stream.SharedGroupDescriptors.LAG;
-import static io.synap.server.data.stream.SharedGroupDescriptors.LAST_REBALANCE_SECS;
-import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBERS;
 import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_COUNT;
 import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_EPOCH;
 import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_ID;
@@ -38,7 +35,6 @@ import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITION_PROGR
 import static io.synap.server.data.stream.SharedGroupDescriptors.REVOKED;
 import static io.synap.server.data.stream.SharedGroupDescriptors.SESSION_TIMEOUT_MS;
 import static io.synap.server.data.stream.SharedGroupDescriptors.SESSION_TIMEOUT_SECS;
-import static io.synap.server.data.stream.SharedGroupDescriptors.STATS_PARTITIONS;
 import static io.synap.server.data.stream.SharedGroupDescriptors.STRATEGY;
 import static io.synap.server.data.stream.StreamDescriptors.COMPACTION;
 import static io.synap.server.data.stream.StreamDescriptors.DELETED;
@@ -68,6 +64,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
+import io.synap.server.data.stream.SharedGroupDescriptors;
 
 /** The commands and fields of topics and exclusive consumer groups. Immutable. */
 public final class TopicDescriptors {
@@ -76,28 +73,28 @@ public final class TopicDescriptors {
     public static final Field NUM_PARTITIONS = integer(
                     "num_partitions", "The number of partitions; at most limits.partitions_max. It cannot be changed.")
             .atLeast(1);
-    static final Field REPLICATION_FACTOR =
+    private static final Field REPLICATION_FACTOR =
             integer("replication_factor", "Accepted for the published protocol; it has no effect.");
     public static final Field RETENTION_POLICY =
             map("retention_policy", ANY, "The retention in the form of the published protocol.");
-    static final Field GROUP_ID = string("group_id", "The name of the group.");
-    static final Field COMMIT_OFFSET = OFFSET.about("The offset of the next event to read.");
+    private static final Field GROUP_ID = string("group_id", "The name of the group.");
+    private static final Field COMMIT_OFFSET = OFFSET.about("The offset of the next event to read.");
     public static final Field TO =
             string("to", "Set all offsets to the start or to the end.").oneOf("earliest", "latest");
 
     // Objects, and groups of fields.
-    static final FieldSchema PARTITION_OFFSET = type("PartitionOffset", PARTITION_ID, OFFSET);
-    static final FieldSchema SESSION_TIMEOUT = optional(SESSION_TIMEOUT_MS, SESSION_TIMEOUT_SECS);
+    private static final FieldSchema PARTITION_OFFSET = type("PartitionOffset", PARTITION_ID, OFFSET);
+    private static final FieldSchema SESSION_TIMEOUT = optional(SESSION_TIMEOUT_MS, SESSION_TIMEOUT_SECS);
     public static final Field COMMIT_OFFSETS =
             array("offsets", PARTITION_OFFSET, "Several offsets, in place of partition_id and offset.");
-    static final FieldSchema TOPIC_EVENT = type(
+    private static final FieldSchema TOPIC_EVENT = type(
             "TopicEvent",
             STORED_EVENT,
             string("event_type", "The type of the event.").orNull(),
             TOPIC,
             PARTITION_ID);
-    static final FieldSchema TOPIC_SUMMARY = type("TopicSummary", TOPIC, NUM_PARTITIONS, CREATED_AT);
-    static final FieldSchema PARTITION = type(
+    private static final FieldSchema TOPIC_SUMMARY = type("TopicSummary", TOPIC, NUM_PARTITIONS, CREATED_AT);
+    private static final FieldSchema PARTITION = type(
             "Partition",
             PARTITION_ID,
             TOPIC,
@@ -107,7 +104,7 @@ public final class TopicDescriptors {
             MIN_OFFSET,
             MAX_OFFSET,
             NEXT_OFFSET);
-    static final FieldSchema ASSIGNMENT = type(
+    private static final FieldSchema ASSIGNMENT = type(
             "Assignment",
             MEMBER_ID,
             GROUP_ID,
@@ -116,8 +113,8 @@ public final class TopicDescriptors {
             SESSION_TIMEOUT_MS,
             PARTITIONS,
             optional(MEMBER_EPOCH, REVOKED));
-    static final Field COMMITTED_OFFSETS = array("offsets", PARTITION_PROGRESS, "The offsets.");
-    static final FieldSchema GROUP_SUMMARY =
+    private static final Field COMMITTED_OFFSETS = array("offsets", PARTITION_PROGRESS, "The offsets.");
+    private static final FieldSchema GROUP_SUMMARY =
             type("GroupSummary", GROUP_ID, optional(TOPIC, ROOM), STRATEGY, GENERATION, MEMBER_COUNT, PARTITION_COUNT);
 
     // These routes have handlers of their own.
@@ -265,16 +262,7 @@ public final class TopicDescriptors {
                     GROUP_ID,
                     optional(TOPIC, ROOM),
                     string("state", "Empty without members, else Stable."),
-                    STRATEGY,
-                    SESSION_TIMEOUT_MS,
-                    GENERATION,
-                    MEMBER_COUNT,
-                    PARTITION_COUNT,
-                    COMMITTED_PARTITIONS,
-                    LAST_REBALANCE_SECS,
-                    CREATED_AT,
-                    MEMBERS,
-                    STATS_PARTITIONS,
+                    SharedGroupDescriptors.EXCLUSIVE_GROUP,
                     LAG)
             .at(get("/api/v1/consumer-groups/{group}"))
             .at(get("/consumer-groups/{group}/stats").compatible());

@@ -12,6 +12,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationWriter;
 import io.synap.protocol.operation.TopicCodec;
 import io.synap.protocol.operation.TopicOperation;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import java.util.ArrayList;
@@ -116,10 +117,7 @@ final class TopicShardLookup {
      */
     long execute(TopicOperation operation) {
         OperationOutcome outcome = access.write(TopicCodec.encode(operation, writer), ShardAccessor.noSink());
-        ErrorCode rejection = outcome.rejection();
-        if (rejection != null) {
-            throw new SynapException(rejection);
-        }
+        OperationOutcomes.checked(outcome);
         return outcome.number();
     }
 

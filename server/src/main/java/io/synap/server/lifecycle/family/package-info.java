@@ -1,4 +1,4 @@
-/** The commands of all families, put together for one event loop. */
+/** The list of the server's features, and the dependencies from which they create their handlers on each event loop. */
 @NullMarked
 package io.synap.server.lifecycle.family;
 

@@ -3,6 +3,7 @@ package io.synap.logs.analysis.knowledge;
 import io.synap.analysis.meaning.Encoder;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.analysis.classify.CachingPatternClassifier;
+import io.synap.logs.descriptor.KnowledgeDescriptors;
 import io.synap.logs.mining.pattern.SampledPattern;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.query.semantic.LexicalEmbeddingEncoder;
@@ -59,7 +60,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
     /** @param entriesWithoutVector how many of the entries could not be compared by the model yet */
     record Result(List<Suggestion> suggestions, String encoder, long entries, long entriesWithoutVector) {}
 
-    public static final int LIMIT_MAX = 20;
+    public static final int LIMIT_MAX = (int) KnowledgeDescriptors.KNOWLEDGE_LIMIT.max();
 
     /** Of each way to choose them. */
     private static final int CANDIDATES_MAX = 40;

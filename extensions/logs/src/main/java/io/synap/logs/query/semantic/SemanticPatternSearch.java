@@ -2,7 +2,6 @@ package io.synap.logs.query.semantic;
 
 import io.synap.analysis.meaning.Encoder;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.descriptor.PatternDescriptors;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectStore;
@@ -50,7 +49,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
         public static final Result NONE = new Result(List.of(), "", 0, 0, false);
     }
 
-    public static final int LIMIT_MAX = (int) PatternDescriptors.PATTERN_LIMIT.max();
+    public static final int LIMIT_MAX = HybridRanker.RANKS_MAX;
     private static final int QUESTION_CHARS_MAX = 1000;
 
     /** The rest of a template is not searched. */

@@ -25,7 +25,7 @@ import io.synap.protocol.command.RetrySafety;
 
 /** The named commands of transactions. Immutable. */
 public final class TransactionDescriptors {
-    static final Field CLIENT_ID = string("client_id", "The name of the transaction. The client chooses it.");
+    private static final Field CLIENT_ID = string("client_id", "The name of the transaction. The client chooses it.");
     static final Field COMMANDS =
             array("commands", mapOf(ANY), "Objects with command and payload; at most limits.command_batch_max.");
     static final Field WATCH =

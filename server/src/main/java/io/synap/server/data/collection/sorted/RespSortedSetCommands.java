@@ -64,30 +64,25 @@ public final class RespSortedSetCommands {
     }
 
     private void register(RespCommandTable table) {
+        RespCommandTable onKey = table.decorated((_, handler) -> locked(1, handler));
         table.add(SortedSetDescriptors.ZADD, request -> add(request, 0));
         table.add(SortedSetDescriptors.ZINCRBY, request -> add(request, INCREMENTS));
         table.add(SortedSetDescriptors.ZREM, request -> keys.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
-        table.add(
+        onKey.add(
                 SortedSetDescriptors.ZCARD,
-                locked(1, request -> request.reply().integer(read(request).size())));
-        table.add(SortedSetDescriptors.ZSCORE, locked(1, request -> score(request, read(request), 2)));
-        table.add(SortedSetDescriptors.ZMSCORE, locked(1, this::scores));
-        table.add(SortedSetDescriptors.ZRANK, locked(1, request -> rank(request, false)));
-        table.add(SortedSetDescriptors.ZREVRANK, locked(1, request -> rank(request, true)));
-        table.add(
+                request -> request.reply().integer(read(request).size()));
+        onKey.add(SortedSetDescriptors.ZSCORE, request -> score(request, read(request), 2));
+        onKey.add(SortedSetDescriptors.ZMSCORE, this::scores);
+        onKey.add(SortedSetDescriptors.ZRANK, request -> rank(request, false));
+        onKey.add(SortedSetDescriptors.ZREVRANK, request -> rank(request, true));
+        onKey.add(
                 SortedSetDescriptors.ZRANDMEMBER,
-                locked(
-                        1,
-                        request -> RespRandomMemberCommand.execute(
-                                keys, request, SORTED_SET, "WITHSCORES", MEMBER_AND_SCORE)));
-        table.add(
+                request -> RespRandomMemberCommand.execute(keys, request, SORTED_SET, "WITHSCORES", MEMBER_AND_SCORE));
+        onKey.add(
                 SortedSetDescriptors.ZSCAN,
-                locked(
-                        1,
-                        request -> RespCollectionScanCommand.execute(
-                                keys, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT)));
-        table.add(SortedSetDescriptors.ZPOPMIN, locked(1, request -> pop(request, true)));
-        table.add(SortedSetDescriptors.ZPOPMAX, locked(1, request -> pop(request, false)));
+                request -> RespCollectionScanCommand.execute(keys, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT));
+        onKey.add(SortedSetDescriptors.ZPOPMIN, request -> pop(request, true));
+        onKey.add(SortedSetDescriptors.ZPOPMAX, request -> pop(request, false));
         table.add(SortedSetDescriptors.BZPOPMIN, request -> popOrWait(request, true));
         table.add(SortedSetDescriptors.BZPOPMAX, request -> popOrWait(request, false));
         table.add(SortedSetDescriptors.ZMPOP, request -> popSeveral(request, false));

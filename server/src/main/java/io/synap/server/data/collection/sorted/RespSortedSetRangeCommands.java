@@ -24,23 +24,24 @@ final class RespSortedSetRangeCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(SortedSetDescriptors.ZRANGE, locked(1, request -> range(request, null, false)));
-        table.add(SortedSetDescriptors.ZREVRANGE, locked(1, request -> range(request, Unit.RANK, true)));
-        table.add(SortedSetDescriptors.ZRANGEBYSCORE, locked(1, request -> range(request, Unit.SCORE, false)));
-        table.add(SortedSetDescriptors.ZREVRANGEBYSCORE, locked(1, request -> range(request, Unit.SCORE, true)));
-        table.add(SortedSetDescriptors.ZRANGEBYLEX, locked(1, request -> range(request, Unit.MEMBER, false)));
-        table.add(SortedSetDescriptors.ZREVRANGEBYLEX, locked(1, request -> range(request, Unit.MEMBER, true)));
-        table.add(SortedSetDescriptors.ZCOUNT, locked(1, request -> count(request, Unit.SCORE)));
-        table.add(SortedSetDescriptors.ZLEXCOUNT, locked(1, request -> count(request, Unit.MEMBER)));
-        table.add(
+        RespCommandTable onKey = table.decorated((_, handler) -> locked(1, handler));
+        onKey.add(SortedSetDescriptors.ZRANGE, request -> range(request, null, false));
+        onKey.add(SortedSetDescriptors.ZREVRANGE, request -> range(request, Unit.RANK, true));
+        onKey.add(SortedSetDescriptors.ZRANGEBYSCORE, request -> range(request, Unit.SCORE, false));
+        onKey.add(SortedSetDescriptors.ZREVRANGEBYSCORE, request -> range(request, Unit.SCORE, true));
+        onKey.add(SortedSetDescriptors.ZRANGEBYLEX, request -> range(request, Unit.MEMBER, false));
+        onKey.add(SortedSetDescriptors.ZREVRANGEBYLEX, request -> range(request, Unit.MEMBER, true));
+        onKey.add(SortedSetDescriptors.ZCOUNT, request -> count(request, Unit.SCORE));
+        onKey.add(SortedSetDescriptors.ZLEXCOUNT, request -> count(request, Unit.MEMBER));
+        onKey.add(
                 SortedSetDescriptors.ZREMRANGEBYRANK,
-                locked(1, request -> remove(request, Unit.RANK, KeyspaceEventType.ZREMRANGEBYRANK)));
-        table.add(
+                request -> remove(request, Unit.RANK, KeyspaceEventType.ZREMRANGEBYRANK));
+        onKey.add(
                 SortedSetDescriptors.ZREMRANGEBYSCORE,
-                locked(1, request -> remove(request, Unit.SCORE, KeyspaceEventType.ZREMRANGEBYSCORE)));
-        table.add(
+                request -> remove(request, Unit.SCORE, KeyspaceEventType.ZREMRANGEBYSCORE));
+        onKey.add(
                 SortedSetDescriptors.ZREMRANGEBYLEX,
-                locked(1, request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX)));
+                request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX));
         RespCommandHandler store = locked(2, this::store);
         table.add(SortedSetDescriptors.ZRANGESTORE, request -> {
             if (CollectionAccessor.hasLogSpace(request)) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.ValueSink;
 import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamDescriptors;
@@ -50,7 +51,7 @@ public final class JsonEventAppender {
             sequences = new long[events];
         }
         count = 0;
-        return StreamServiceAdapter.checked(store.commands().append(keepId));
+        return OperationOutcomes.checked(store.commands().append(keepId));
     }
 
     private void keepId(long event) {

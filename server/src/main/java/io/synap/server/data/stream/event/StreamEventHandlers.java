@@ -12,6 +12,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -128,7 +129,7 @@ public final class StreamEventHandlers {
         long offset = call.number(1, StreamDescriptors.OFFSET.name());
         store.requireLogCapacity(32);
         EventId id = store.with(room -> id(room, offset));
-        OperationOutcome outcome = StreamServiceAdapter.checked(store.commands().remove(store.room, List.of(id)));
+        OperationOutcome outcome = OperationOutcomes.checked(store.commands().remove(store.room, List.of(id)));
         if (outcome.number() == 0) {
             throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
         }

@@ -1,7 +1,8 @@
 package io.synap.server.data.stream.event;
 
+import static io.synap.server.core.dispatch.OperationOutcomes.checked;
+
 import io.synap.engine.StorageEngine;
-import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -164,14 +165,6 @@ public final class StreamServiceAdapter {
         if (!access().hasLogSpace(bytes + room.length() + OVERHEAD_BYTES)) {
             throw new LogFullException();
         }
-    }
-
-    public static OperationOutcome checked(OperationOutcome outcome) {
-        ErrorCode rejection = outcome.rejection();
-        if (rejection != null) {
-            throw new SynapException(rejection);
-        }
-        return outcome;
     }
 
     public boolean exists() {

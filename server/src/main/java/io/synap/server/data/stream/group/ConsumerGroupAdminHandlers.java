@@ -10,6 +10,7 @@ import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -118,7 +119,7 @@ public final class ConsumerGroupAdminHandlers {
             throw JsonObjectReader.invalid("'from' is for a new group");
         }
         Config config = SharedGroupSettingsJson.read(fields, store.with(SharedConsumerGroup::config));
-        SharedGroupServiceAdapter.checked(store.commands().configure(store.room(), store.group, config));
+        OperationOutcomes.checked(store.commands().configure(store.room(), store.group, config));
     }
 
     private void create(JsonObjectReader fields) {
@@ -126,7 +127,7 @@ public final class ConsumerGroupAdminHandlers {
                 SharedGroupSettingsJson.defaults(store.commands().limits().pendingMax());
         Config config = SharedGroupSettingsJson.read(fields, usual);
         Start start = start(fields.textOrNull(StreamDescriptors.FROM));
-        SharedGroupServiceAdapter.checked(store.commands().create(store.room(), store.group, config, start, -1, false));
+        OperationOutcomes.checked(store.commands().create(store.room(), store.group, config, start, -1, false));
     }
 
     private Start start(@Nullable String from) {
@@ -168,7 +169,7 @@ public final class ConsumerGroupAdminHandlers {
             exclusive(call).delete(store.group);
         } else {
             store.requireLogCapacity(0);
-            SharedGroupServiceAdapter.checked(store.commands().delete(store.room(), store.group));
+            OperationOutcomes.checked(store.commands().delete(store.room(), store.group));
         }
         call.out().beginObject().name("success").flag(true).endObject();
     }

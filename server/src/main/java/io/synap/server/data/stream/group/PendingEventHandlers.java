@@ -16,6 +16,7 @@ import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -121,8 +122,7 @@ public final class PendingEventHandlers {
             List<String> names = offsets.stream().map(String::valueOf).toList();
             OperationOutcome outcome =
                     deadLetters.redrive(store.room(), store.group, new Selection.Offsets(offsets), 0, 0);
-            SharedGroupDeliveryHandlers.writeResults(
-                    call.out(), "offset", names, SharedGroupServiceAdapter.checked(outcome));
+            OperationOutcomes.writeItems(call.out(), "offset", names, OperationOutcomes.checked(outcome));
             return;
         }
         if (fields.flag(SharedGroupDescriptors.RESUME)) {
@@ -137,15 +137,14 @@ public final class PendingEventHandlers {
         }
         OperationRequester by = call.checkedRequester();
         store.requireLogCapacity(1024);
-        SharedGroupServiceAdapter.checked(
-                deadLetters.redrive(store.room(), store.group, matching(fields), limit, (int) rate));
+        OperationOutcomes.checked(deadLetters.redrive(store.room(), store.group, matching(fields), limit, (int) rate));
         redrives.started(by, Bytes.of(store.room()), Bytes.of(store.group));
         writeState(call.out());
     }
 
     private void control(RedriveAction action) {
         store.requireLogCapacity(16);
-        SharedGroupServiceAdapter.checked(deadLetters.control(store.room(), store.group, action));
+        OperationOutcomes.checked(deadLetters.control(store.room(), store.group, action));
     }
 
     private List<Long> offsets(JsonObjectReader fields) {
@@ -209,8 +208,7 @@ public final class PendingEventHandlers {
         store.requireLogCapacity(1024);
         Selection selection =
                 fields.has(SharedGroupDescriptors.OFFSETS) ? new Selection.Offsets(offsets(fields)) : matching(fields);
-        OperationOutcome outcome =
-                SharedGroupServiceAdapter.checked(deadLetters.purge(store.room(), store.group, selection));
+        OperationOutcome outcome = OperationOutcomes.checked(deadLetters.purge(store.room(), store.group, selection));
         call.out().beginObject().name("purged").number(outcome.number()).endObject();
     }
 }

@@ -1,9 +1,8 @@
 package io.synap.server.data.stream.group;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.SharedGroupDeliveryService.Claim;
 import io.synap.server.data.stream.SharedGroupDescriptors;
@@ -117,10 +116,7 @@ final class RespStreamClaimCommands {
         DeliveryCopyBuffer batch = scope.batch(call.nameAt(1), Math.max(1, ids.size()));
         OperationOutcome outcome =
                 deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, ids, batch);
-        ErrorCode error = outcome.rejection();
-        if (error != null) {
-            throw new SynapException(error);
-        }
+        OperationOutcomes.checked(outcome);
         int claimed = writePresent(target, batch);
         batch.clear();
         return claimed;

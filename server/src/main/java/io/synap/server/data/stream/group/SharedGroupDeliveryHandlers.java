@@ -2,15 +2,14 @@ package io.synap.server.data.stream.group;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
-import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.command.CommonFields;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -76,7 +75,7 @@ public final class SharedGroupDeliveryHandlers {
         store.requireLogCapacity(64);
         RoomIdentity label = store.rooms.with(RoomIdentity::of);
         DeliveryCopyBuffer batch = store.batch(most);
-        SharedGroupServiceAdapter.checked(
+        OperationOutcomes.checked(
                 deliveries.read(store.room(), store.group, store.consumer, most, noAck, lease, batch));
         if (batch.count() == 0 && !last) {
             return false;
@@ -154,7 +153,7 @@ public final class SharedGroupDeliveryHandlers {
             throw JsonObjectReader.invalid("field 'receipts' is empty");
         }
         store.requireLogCapacity(32L * receipts.size() + error.length());
-        writeResults(call.out(), "receipt", receipts, SharedGroupServiceAdapter.checked(started.settle()));
+        OperationOutcomes.writeItems(call.out(), "receipt", receipts, OperationOutcomes.checked(started.settle()));
     }
 
     private static void add(SharedGroupDeliveryService started, String receipt) {
@@ -167,24 +166,5 @@ public final class SharedGroupDeliveryHandlers {
             throw JsonObjectReader.invalid(
                     "'" + JsonObjectReader.shorten(receipt) + "' is not a receipt (offset-number)");
         }
-    }
-
-    /** Writes the result of each item, and how many succeeded and failed. */
-    static void writeResults(ResultEncoder out, String itemName, List<String> items, OperationOutcome outcome) {
-        int done = 0;
-        out.beginObject().name("results").beginArray();
-        for (int i = 0; i < outcome.count(); i++) {
-            ErrorCode error = outcome.itemError(i);
-            out.beginObject().name(itemName).text(items.get(i));
-            out.name("success").flag(error == null);
-            if (error == null) {
-                done++;
-            } else {
-                out.name("code").text(error.name()).name("error").text(error.message());
-            }
-            out.endObject();
-        }
-        out.endArray().name("done").number(done);
-        out.name("refused").number(outcome.count() - (long) done).endObject();
     }
 }

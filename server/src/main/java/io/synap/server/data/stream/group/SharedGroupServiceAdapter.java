@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -121,9 +120,5 @@ public final class SharedGroupServiceAdapter {
                 countMax,
                 commands.limits().readBytesMax());
         return batch;
-    }
-
-    static OperationOutcome checked(OperationOutcome outcome) {
-        return StreamServiceAdapter.checked(outcome);
     }
 }

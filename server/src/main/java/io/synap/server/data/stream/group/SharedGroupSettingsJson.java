@@ -40,7 +40,6 @@ final class SharedGroupSettingsJson {
         return config;
     }
 
-    /** The engine refuses a value below the field's minimum. */
     private static long setting(JsonObjectReader fields, Field field, long before) {
         long value = fields.integer(field, before);
         if (value < 0 || value > field.max()) {

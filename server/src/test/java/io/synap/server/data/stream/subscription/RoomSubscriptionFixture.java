@@ -20,6 +20,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.FakeCommandCall;
 import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
@@ -127,7 +128,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
     private OperationOutcome done(OperationOutcome outcome) {
         access().endBatch();
         var _ = access().takeAwaited();
-        return StreamServiceAdapter.checked(outcome);
+        return OperationOutcomes.checked(outcome);
     }
 
     void create(String room, long eventsMax, boolean compacted) {

@@ -1,0 +1,34 @@
+package io.synap.protocol.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+
+class CommandGroupTest {
+    private static final Field QUEUE = Field.string("queue", "");
+
+    private final CommandGroup all = new CommandGroup(CommandFamily.QUEUE);
+
+    @Test
+    void viewsShareTheListButNotTheirDefaults() {
+        CommandSpec push = all.each(command -> command.takes(QUEUE))
+                .write("queue.push", "")
+                .takes(CommonFields.LIMIT);
+        CommandSpec list = all.read("queue.list", "");
+
+        assertThat(CommandGroup.commandsOf(all)).containsExactly(push, list);
+        assertThat(push.takes().names()).containsExactly("queue", "limit");
+        assertThat(list.takes().names()).isEmpty();
+    }
+
+    @Test
+    void listedCommandCannotChangeButItsCopyCan() {
+        all.read("queue.list", "");
+        CommandSpec list = CommandGroup.commandsOf(all).getFirst();
+
+        assertThatThrownBy(list::withoutLogin).isInstanceOf(IllegalStateException.class);
+        assertThat(list.renamed("queue.open").withoutLogin().flags()).contains(CommandFlag.NO_AUTH);
+        assertThat(list.flags()).containsExactly(CommandFlag.READONLY);
+    }
+}
